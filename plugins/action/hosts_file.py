@@ -15,6 +15,7 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 
+from ..module_utils._node.changes import Change, with_kinds
 from ..plugin_utils._base import _changes, _regular_file, _settings, _text
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import HostsFileResult
@@ -173,8 +174,11 @@ class ActionModule(ControllerAction):
             "path": path,
             "changes": changes,
             "done": [
-                f"hosts file, {'.'.join(filter(None, (item['host'], item['key'])))}: "
-                f"{_values.format_value(item['before'])} → {_values.format_value(item['after'])}"
+                Change(
+                    f"hosts file, {'.'.join(filter(None, (item['host'], item['key'])))}: "
+                    f"{_values.format_value(item['before'])} → {_values.format_value(item['after'])}",
+                    "hosts_file_edited",
+                )
                 for item in changes
             ],
             "done_on": _changes.CONTROLLER,
@@ -204,4 +208,4 @@ class ActionModule(ControllerAction):
             backup = f"; the backup is {result['backup_file']}" if result["backup_file"] else ""
             verb = "would be replaced" if self._task.check_mode else "replaced"
             result["done"].append(f"{path}: {verb if result['changed'] else 'has this content already'}{backup}")
-        return dict(result)
+        return with_kinds(result)

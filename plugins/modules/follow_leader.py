@@ -70,6 +70,12 @@ done:
   returned: success
   type: list
   elements: str
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(leader_cleared), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 reason:
   description: Why the node does not follow O(leader) yet. V(none) if it does.
   returned: success

@@ -343,6 +343,12 @@ done:
   type: list
   elements: str
   sample: ["wrote generation 4f2c9d: /etc/ringrift/node-id (created)"]
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(files_written), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 situation:
   description: The O(situation) that was given for the generation that is rolled back.
   returned: when a generation is rolled back

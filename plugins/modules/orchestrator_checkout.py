@@ -95,6 +95,12 @@ done:
   type: list
   elements: str
   sample: ["fetched the next revision: from 3f9a1c07d2be to 90b1d7c2a4ee, 12 commits forward"]
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(routine), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -150,11 +150,18 @@ done:
   type: list
   elements: str
   sample: ["unpacked release 3f9a1c07d2be4455", "wrote scripts/p2p_orchestrator.py"]
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(release_installed), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 """
 
 import os
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.changes import with_kinds
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import ids_of
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.install import install
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError, validate_shared_path
@@ -198,7 +205,7 @@ def main() -> None:
         module.fail_json(msg=str(exc))
     except OSError as exc:
         module.fail_json(msg=f"{exc.filename or wanted['root']}: {exc.strerror or exc}")
-    module.exit_json(**result)
+    module.exit_json(**with_kinds(result))
 
 
 if __name__ == "__main__":

@@ -390,6 +390,12 @@ done:
   returned: always
   type: list
   elements: str
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(restarted), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 guard:
   description: The result of the guard. It has the voters that were C(asked), their C(answers), whether the guard was
     C(required), whether it C(allowed) the stop, the C(reason) if it didn't, how many voters were C(alive) without this

@@ -68,6 +68,12 @@ done:
   returned: success
   type: list
   elements: str
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(protected), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -120,6 +120,12 @@ done:
   type: list
   elements: str
   sample: ['paused cron p2p_keepalive.sh (/etc/cron.d/ringrift:1)']
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(watchdog_paused), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 """
 
 import os
@@ -128,6 +134,7 @@ import typing as t
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.changes import with_kinds
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import watchdogs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.dependents import ProcessTable
@@ -226,7 +233,7 @@ def main() -> None:
         try:
             if not module.check_mode:
                 change()
-            done.append(f"{state} {watchdog_detection.describe(rival)}")
+            done.append(watchdog_detection.describe_change(state, rival))
             before += f"{watchdog_detection.describe(rival)}: {was}\n"
             after += f"{watchdog_detection.describe(rival)}: {state}\n"
         except pausing.WatchdogError as exc:
@@ -234,7 +241,7 @@ def main() -> None:
             action = "failed"
         changed.append({**{key: rival.get(key) for key in watchdog_detection.REPORTED_KEYS}, "action": action})
     diff = {"before": before, "after": after}
-    result = {"changed": bool(done), "rivals": changed, "deferred": deferred, "done": done, "diff": diff}
+    result = with_kinds({"changed": bool(done), "rivals": changed, "deferred": deferred, "done": done, "diff": diff})
     if errors:
         module.fail_json(msg="; ".join(errors), **result)
     module.exit_json(**result)

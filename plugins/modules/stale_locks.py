@@ -87,6 +87,12 @@ done:
   elements: str
   sample:
     - "reset /srv/ringrift/data/coordination/p2p_supervisor.json: PID 4711 does not exist"
+done_kinds:
+  description: For each entry of RV(done), its C(kind), such as C(locks_cleared), and its C(subject) or null.
+  returned: if RV(done) is not empty
+  type: list
+  elements: dict
+  version_added: 1.7.0
 locks:
   description: Every file that was checked, with C(path), C(format), C(owner_pid), C(reason) and C(error). C(verdict) is
     V(free), V(held), V(stale), V(foreign), V(unreadable) or V(not_a_lock). C(action) is V(none), V(reset),

@@ -14,9 +14,6 @@ import typing as t
 
 from .._starts.environment_files import format_environment
 
-# This introduces the entry of `done` that lists edits of the operator's source files.
-EDITED_SOURCE = "edited source code:"
-
 
 class OrchestratorCommand(t.TypedDict):
     """A command that starts an orchestrator."""

@@ -14,12 +14,13 @@ import time
 import typing as t
 
 from .._node import files, privileges
+from .._node.changes import Change
 from .._release.checkout import Checkout
 from .._release.layout import ReleaseError
 from .._starts import on_start_edit
 from .._starts.discovery import script_reader
 from . import entries, history, path_states, preflight, restored_state, text_edits
-from .entries import EDITED_SOURCE, CommandRequest, FileEntry, GenerationError
+from .entries import CommandRequest, FileEntry, GenerationError
 from .history import History, Situation, Transition
 from .path_states import ABSENT, DIFF_FLAGS, HOSTS_FILE_SUFFIX, Diff, PathState, PathStates
 from .restored_state import HostsFileRequest, RestoredSettings
@@ -104,12 +105,14 @@ class Store:
                 new_history = history.after_write(old_history, generation, old, new, situation, self.clock(), keep, run)
                 self.storage.change(old, new, old_history, new_history)
             current = generation if changed or previous is None else previous
-            result = self._result(before, after, current, previous, f"wrote generation {current}")
+            result = self._result(
+                before, after, current, previous, Change(f"wrote generation {current}", "files_written")
+            )
             edited_sources = [path for path in changed if after[path].get("seeds")]
             # Git usually tracks these files, so the edit shows up in `git status` and can block a `git pull`.
-            result["done"] += (
-                [f"{EDITED_SOURCE} the seed lists in {', '.join(edited_sources)}"] if edited_sources else []
-            )
+            if edited_sources:
+                text = f"edited source code: the seed lists in {', '.join(edited_sources)}"
+                result["done"].append(Change(text, "source_edited"))
             return result
 
     def rolled_back(
@@ -148,7 +151,9 @@ class Store:
                 files.write(backup, self.storage.content(before[path]["sha256"]), 0o600)
                 self.storage.change(before, after, old_history, old_history)
             current = self._unchanged(old_history)["generation"]
-            return self._result(before, after, current, current, "replaced the hosts file")
+            return self._result(
+                before, after, current, current, Change("replaced the hosts file", "hosts_file_replaced")
+            )
 
     def absent(self, check: bool = False) -> GenerationResult:
         """Restore the original files, as they were before the first generation."""
@@ -207,14 +212,14 @@ class Store:
             current_record = history.current(old_history)
             previous = current_record["generation"] if current_record else None
             if forward:
-                summary = f"reapplied generation {transition.generation}"
-                return self._result(before, after, transition.generation, previous, summary)
+                reapplied = Change(f"reapplied generation {transition.generation}", "files_written")
+                return self._result(before, after, transition.generation, previous, reapplied)
             target = transition.generation or "the original files"
             # A generation that differs only in its code revision has the same name.
             summary = "rolled back" + (
                 f" from generation {previous} to {target}" if target != previous else " one generation"
             )
-            result = self._result(before, after, transition.generation, previous, summary)
+            result = self._result(before, after, transition.generation, previous, Change(summary, "files_restored"))
             lost = sorted(path for path, state in transition.states.items() if state["kind"] == "lost")
             if lost:
                 result["done"].append(f"could not restore files that an earlier release deleted: {', '.join(lost)}")
@@ -428,7 +433,7 @@ class Store:
     # --- results -----------------------------------------------------------------------------------------------------
 
     def _result(
-        self, before: PathStates, after: PathStates, generation: str | None, previous: str | None, summary: str
+        self, before: PathStates, after: PathStates, generation: str | None, previous: str | None, summary: Change
     ) -> GenerationResult:
         changed = path_states.changed_paths(before, after)
         actions: list[ChangedFile] = [
@@ -440,7 +445,7 @@ class Store:
             "generation": generation,
             "previous": previous,
             "files": actions,
-            "done": [f"{summary}: {changes}"] if changes else [],
+            "done": [Change(f"{summary}: {changes}", summary.kind)] if changes else [],
             "daemon_reload": path_states.needs_daemon_reload(changed),
             "diff": [path_states.diff(path, before[path], after[path], self.storage.content) for path in changed],
         }
@@ -448,7 +453,7 @@ class Store:
     def _unchanged(self, old_history: History) -> GenerationResult:
         current_record = history.current(old_history)
         generation = current_record["generation"] if current_record else None
-        return self._result({}, {}, generation, generation, "")
+        return self._result({}, {}, generation, generation, Change(""))
 
 
 def _with_reverted_run(result: GenerationResult, old_history: History) -> GenerationResult:

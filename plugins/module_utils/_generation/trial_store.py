@@ -9,6 +9,7 @@ import os
 import time
 import typing as t
 
+from .._node.changes import Change
 from . import entries, history, path_states, service_digests
 from .entries import FileEntry
 from .history import History, Situation
@@ -87,7 +88,8 @@ class TrialStore(Store):
         if manual_restart and earlier and earlier["manual_restart"] and _has_same_files(earlier, arguments):
             return {**result, "changed": False, "done": [], "diff": []}
         summary = f"staged generation {generation}, which is written when the orchestrator restarts"
-        done = [line.replace(f"wrote generation {generation}", summary) for line in result["done"][:1]]
+        lines = [line.replace(f"wrote generation {generation}", summary) for line in result["done"][:1]]
+        done: list[str] = [Change(line, "files_written") for line in lines]
         return {**result, "done": done, "daemon_reload": False}
 
     def _write(self, arguments: _Arguments, untested: UntestedOptions | None) -> GenerationResult:
@@ -180,8 +182,8 @@ class TrialStore(Store):
             if staged and generation in (None, staged["generation"]):
                 if not check:
                     self._stage.withdraw()
-                done = [f"discarded the staged generation {staged['generation']}"]
-                return {**self._unchanged(old_history), "changed": True, "done": done}
+                discarded = Change(f"discarded the staged generation {staged['generation']}", "routine")
+                return {**self._unchanged(old_history), "changed": True, "done": [discarded]}
         return super().withdrawn(generation, check)
 
     def forward(self, check: bool = False) -> GenerationResult:
@@ -213,7 +215,7 @@ class TrialStore(Store):
         return result
 
     def _result(
-        self, before: PathStates, after: PathStates, generation: str | None, previous: str | None, summary: str
+        self, before: PathStates, after: PathStates, generation: str | None, previous: str | None, summary: Change
     ) -> GenerationResult:
         changed = {path: after[path] for path in path_states.changed_paths(before, after)}
         result = super()._result(before, after, generation, previous, summary)

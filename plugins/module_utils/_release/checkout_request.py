@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._node.changes import Change, with_kinds
 from .checkout import Checkout
 from .installed import ImportPaths
 from .layout import ReleaseError
@@ -29,4 +30,5 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     except (ReleaseError, OSError) as exc:
         return {"failed": True, "msg": str(exc)}
     diff = {"prepared": f"{parameters['path']}: {moves}\n"}
-    return {"changed": True, "done": [f"fetched the next revision: {moves}"], "diff": diff}
+    fetched = Change(f"fetched the next revision: {moves}", "routine")
+    return with_kinds({"changed": True, "done": [fetched], "diff": diff})

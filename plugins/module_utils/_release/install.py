@@ -12,6 +12,7 @@ import stat
 import typing as t
 
 from .._node import files
+from .._node.changes import Change
 from .._node.privileges import Actor, acting_as
 from .installed import ImportPaths, orchestrator_kind, read_manifest
 from .layout import SCRIPT, LauncherAction, ReleaseError, launcher_action, releases_to_remove
@@ -71,7 +72,7 @@ def install(options: InstallOptions, owner: Actor, check_mode: bool) -> InstallR
         # Earlier releases of the collection did not sync the unpacked files, so they may be incomplete.
         installed = is_complete(options["archive"], path)
     if not installed:
-        done.append(f"unpacked release {release}")
+        done.append(Change(f"unpacked release {release}", "routine"))
         if not check_mode:
             if not options["archive"] or not options["sha256"]:
                 raise ReleaseError(
@@ -93,7 +94,7 @@ def install(options: InstallOptions, owner: Actor, check_mode: bool) -> InstallR
                 files.make_folders(os.path.dirname(launcher), owner=owner)
                 files.write(launcher, files.read(release_launcher), 0o755, owner)
     if options["switch"] and before != release:
-        done.append(f"pointed current to release {release}")
+        done.append(Change(f"pointed current to release {release}", "release_installed"))
         if not check_mode:
             _switch(root, release)
     after = release if options["switch"] else before

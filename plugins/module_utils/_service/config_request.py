@@ -12,6 +12,7 @@ from .._generation.reload import reload
 from .._generation.store import GenerationResult, Store
 from .._generation.trial_store import TrialStore
 from .._node import firewall
+from .._node.changes import with_kinds
 
 
 def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, t.Any]:
@@ -22,7 +23,7 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, t.Any]
         return {"failed": True, "msg": "; ".join(exc.faults), "faults": exc.faults}
     if not check_mode and {"path": "/etc/ringrift/keeper", "action": "removed"} in result["files"]:
         result["done"] += _stop_keepers()
-    return {**result}
+    return with_kinds(result)
 
 
 def _apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> GenerationResult:

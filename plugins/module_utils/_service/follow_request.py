@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from .._cluster import health_wait
 from .._cluster.follower import FollowResult, follow
 from .._node.address import join_host_port
+from .._node.changes import Change, with_kinds
 from .._node.command import find_local_host
 from .._starts import tokens
 
@@ -38,8 +39,8 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
                 check_mode,
                 parameters.get("candidates"),
             )
-    done = [f"cleared the former leader {name}" for name in outcome.cleared]
-    return {"changed": bool(done), "done": done, "reason": outcome.reason, "rounds": sampling.result()}
+    done = [Change(f"cleared the former leader {name}", "leader_cleared") for name in outcome.cleared]
+    return with_kinds({"changed": bool(done), "done": done, "reason": outcome.reason, "rounds": sampling.result()})
 
 
 def _sample_cluster(options: t.Mapping[str, t.Any] | None) -> object:

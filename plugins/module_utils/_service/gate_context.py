@@ -98,7 +98,7 @@ class Context:
         """Add changes of watchdogs to the result."""
         for action, watchdog in changes:
             self.result["changed"] = True
-            self.result["done"].append(f"{action} {watchdog_detection.describe(watchdog)}")
+            self.result["done"].append(watchdog_detection.describe_change(action, watchdog))
             self.result["watchdogs"].append(
                 {
                     "kind": watchdog["kind"],

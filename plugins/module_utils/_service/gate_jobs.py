@@ -9,11 +9,12 @@ import functools
 import typing as t
 
 from .._cluster.view import Json
+from .._node.changes import Change
 from . import busy, gate_ways, internal_jobs, local_processes
 from .gate_context import Context
 from .gate_preparation import Preparation
 from .job_processes import Job, count_jobs
-from .operation import KILLED_JOBS, describe_jobs
+from .operation import describe_jobs
 
 # Seconds between two checks for running jobs.
 JOBS_INTERVAL = 5.0
@@ -129,4 +130,6 @@ class JobCheck:
         killed = [job for job in self.jobs if not self.node.processes.count_running([job])]
         self.node.result["jobs_ended"] = len(killed)
         if killed:
-            self.node.result["done"].append(f"{KILLED_JOBS} {describe_jobs(count_jobs(killed))}")
+            text = f"killed running jobs: {describe_jobs(count_jobs(killed))}"
+            is_only_selfplay = all(job.kind == "selfplay" for job in killed)
+            self.node.result["done"].append(Change(text, "selfplay_killed" if is_only_selfplay else "harmful"))

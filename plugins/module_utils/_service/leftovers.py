@@ -10,6 +10,7 @@ import os
 
 from .._generation.managed_files import RECORDS_FOLDER, SUPERVISORS
 from .._node import command, files, procfs
+from .._node.changes import Change
 from .._starts import processes
 from . import job_scopes, keeper, local_processes
 from .manager import output_of, run
@@ -27,7 +28,7 @@ def stop_keepers() -> list[str]:
 
     A keeper that runs an orchestrator stays, because only the gate may stop that one.
     """
-    done = ["stopped the watcher"] if keeper.processes_named(keeper.WATCHER) else []
+    done: list[str] = [Change("stopped the watcher", "routine")] if keeper.processes_named(keeper.WATCHER) else []
     keeper.stop_watchers()
     with contextlib.suppress(FileNotFoundError):
         files.remove(f"{RECORDS_FOLDER}/{SUPERVISORS}")

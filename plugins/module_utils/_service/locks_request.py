@@ -11,6 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from .._locks import cleaning, quarantine
+from .._node.changes import Change, with_kinds
 
 DONE: dict[quarantine.LockAction, str] = {"reset": "reset", "quarantined": "moved into quarantine:"}
 
@@ -41,7 +42,7 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     freed = [lock for lock in locks if lock["action"] in DONE]
     result: dict[str, object] = {
         "changed": bool(freed),
-        "done": [f"{DONE[lock['action']]} {lock['path']}: {lock['reason']}" for lock in freed],
+        "done": [Change(f"{DONE[lock['action']]} {lock['path']}: {lock['reason']}", "locks_cleared") for lock in freed],
         "locks": locks,
         "diff": {
             "before": "".join(f"{lock['path']}: {lock['verdict']}, PID {lock['owner_pid']}\n" for lock in freed),
@@ -50,5 +51,5 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     }
     failed = [f"{lock['path']}: {lock['error']}" for lock in locks if lock["action"] == "failed"]
     if failed:
-        return {**result, "failed": True, "msg": f"Stale locks could not be freed: {'; '.join(failed)}"}
-    return result
+        result.update(failed=True, msg=f"Stale locks could not be freed: {'; '.join(failed)}")
+    return with_kinds(result)

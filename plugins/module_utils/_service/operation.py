@@ -10,6 +10,7 @@ import typing as t
 from .._cluster import http
 from .._cluster.pause import Pause
 from .._generation.restored_state import HostsFileRequest, Retained
+from .._node.changes import Change, ChangeKind
 from .._node.records import empty_record
 from .._starts.mechanisms import WatchdogKind
 from .busy import BusyPolicy as BusyPolicy
@@ -214,9 +215,6 @@ class ServiceResult(t.TypedDict, total=False):
     fallback: Fallback | None
 
 
-# This introduces the entry of `done` that lists killed jobs.
-KILLED_JOBS = "killed running jobs:"
-KILLED_ORCHESTRATOR = "killed because it did not stop"
 UNTRACKED_TRAINING = "the orchestrator will not deliver its model"
 # After a failure at one of these steps, the node is unchanged.
 STEPS_BEFORE_CHANGE: tuple[RestartStep, ...] = ("parameters", "lease", "guard", "jobs", "leader", "startup")
@@ -291,7 +289,7 @@ def last_log_lines(log: t.Sequence[str]) -> str:
     return " / ".join(messages[-5:])
 
 
-def summary(result: ServiceResult, stop: bool, start: bool, waited_for_jobs: bool) -> str:
+def summary(result: ServiceResult, stop: bool, start: bool, waited_for_jobs: bool) -> Change:
     """Describe what the operation did, or would do in check mode."""
     verb = "restarted" if stop and start else "started" if start else "stopped"
     steps = (("stopped", "stopped_after"), ("responded", "started_after"), ("joined", "joined_after"))
@@ -301,14 +299,16 @@ def summary(result: ServiceResult, stop: bool, start: bool, waited_for_jobs: boo
     if times:
         text += f" ({times})"
     if result["killed"]:
-        text += f", {KILLED_ORCHESTRATOR}"
+        text += ", killed because it did not stop"
     if result["jobs"] and waited_for_jobs:
         text += f", after waiting for {describe_jobs(result['jobs'])}"
     elif result["jobs"]:
         text += f", {describe_killed_jobs(result)}"
+    kind: ChangeKind = "restarted" if stop and start else "started" if start else "other"
     if any(work["kind"] == "training" and work["harm"] == "result_lost" for work in result["lost_jobs"]):
         text += f"; a training loses its result: {UNTRACKED_TRAINING}"
-    return text
+        kind = "restarted_losing_model" if stop and start else "harmful"
+    return Change(text, "harmful" if result["killed"] else kind)
 
 
 def describe_killed_jobs(result: ServiceResult) -> str:

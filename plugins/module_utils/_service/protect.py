@@ -18,6 +18,7 @@ import time
 import typing as t
 
 from .._node import launch, procfs
+from .._node.changes import Change
 from . import keeper, keeper_state, local_processes
 from .local_node import LocalNode
 from .manager import ServiceError
@@ -45,15 +46,15 @@ def protect(parameters: ServiceParameters, local: LocalNode, check_mode: bool) -
         keeper_state.remember(state.pid, state.keeper)
     watchers = keeper.processes_named(keeper.WATCHER)
     outdated = [watcher for watcher in watchers if keeper.is_outdated(watcher)]
-    done = ["stopped the watcher of an earlier release"] if outdated else []
+    done: list[str] = [Change("stopped the watcher of an earlier release", "routine")] if outdated else []
     running = local.processes.orchestrators(parameters["port"], parameters["name"])
     has_keeper = bool(keeper.processes_named(keeper.MAIN))
     is_protected = has_keeper or len(watchers) > len(outdated)
     starts_service = not (has_keeper or state.active) and parameters["manager"] != "supervisord"
     if starts_service and not is_protected:
-        done.append("started the keeper, which takes over after a crash or a hang")
+        done.append(Change("started the keeper, which takes over after a crash or a hang", "protected"))
     elif not is_protected:
-        done.append("started a watcher, which restarts the orchestrator after a crash or a hang")
+        done.append(Change("started a watcher, which restarts the orchestrator after a crash or a hang", "protected"))
     if check_mode:
         return done
     if outdated:

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._node.changes import Change
 from . import busy, gate_lease, local_processes
 from .gate_context import Context
 from .gate_jobs import JobCheck
@@ -178,7 +179,7 @@ class Restart:
 
     def _enable(self, plan: Plan) -> None:
         if plan.enables:
-            self.result["done"].append("enabled the service at boot")
+            self.result["done"].append(Change("enabled the service at boot", "routine"))
             if not self.node.check_mode:
                 self.node.retrying(self.node.manager.enable)
 

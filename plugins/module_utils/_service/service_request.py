@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import os
 
+from .._node.changes import with_kinds
 from . import keeper_state, requested_restart
 from .local_node import NODE_ERRORS, local_node
 from .operation import OrchestratorStatus, ServiceParameters, empty_result, validation_errors
@@ -36,7 +37,7 @@ def run(parameters: ServiceParameters, check_mode: bool) -> dict[str, object]:
     process_diff = {"before": _describe(result["before"]), "after": _describe(result["after"])}
     diff = [*restart.file_diffs, process_diff] if restart.file_diffs else process_diff
     outcome: dict[str, object] = {**result, "diff": diff} if result["changed"] else {**result}
-    return {**outcome, **problem, "failed": True} if problem else outcome
+    return with_kinds({**outcome, **problem, "failed": True} if problem else outcome)
 
 
 def _describe(orchestrator: OrchestratorStatus | None) -> str:

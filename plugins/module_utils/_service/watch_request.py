@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from .._node import maintenance
+from .._node.changes import with_kinds
 from . import options
 from .local_node import NODE_ERRORS, local_node
 from .protect import protect
@@ -27,4 +28,4 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     except NODE_ERRORS as error:
         problem = f"{maintenance.PATH} can't be changed" if state else "The orchestrator can't be watched"
         return {"failed": True, "msg": f"{problem}: {error}."}
-    return {"changed": bool(done), "done": done}
+    return with_kinds({"changed": bool(done), "done": done})

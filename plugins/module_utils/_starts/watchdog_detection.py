@@ -19,6 +19,7 @@ import time
 import typing as t
 
 from .._node import command, formats, procfs
+from .._node.changes import Change, ChangeKind
 from .._node.files import Files, read
 from .._node.run_names import run_name_at
 from . import on_start_edit
@@ -368,6 +369,17 @@ def describe(watchdog: Watchdog | WatchdogRecord) -> str:
     """Describe a watchdog and where it is defined, for a message."""
     line = f":{watchdog['line']}" if watchdog.get("line") else ""
     return f"{watchdog['kind']} {watchdog['name']} ({watchdog['location']}{line})"
+
+
+def describe_change(action: str, watchdog: Watchdog | WatchdogRecord) -> Change:
+    """Return the entry of `done` for an action on a watchdog, such as `paused`."""
+    kinds: dict[str, ChangeKind] = {
+        "paused": "watchdog_paused",
+        "resumed": "watchdog_resumed",
+        "disabled": "watchdog_disabled",
+        "replaced": "supervisor_replaced",
+    }
+    return Change(f"{action} {describe(watchdog)}", kinds.get(action, "other"), describe(watchdog))
 
 
 def manager_name(process: procfs.Process) -> str | None:

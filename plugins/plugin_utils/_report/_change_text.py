@@ -7,8 +7,7 @@ from __future__ import annotations
 
 import re
 
-from ...module_utils._generation.entries import EDITED_SOURCE
-from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR, UNTRACKED_TRAINING
+from ...module_utils._service.operation import UNTRACKED_TRAINING
 from .._base import _text
 from .._base._changes import CONTROLLER
 from .._findings._catalogue import CATALOGUE, RepairKind
@@ -25,6 +24,8 @@ FIXES: dict[RepairKind, str] = {
 }
 # The means are only shown for a node on which no purpose was reached.
 PURPOSES, MEANS = (UPDATED, *FIXES.values(), CLEARED_LOCKS, PROTECTED), (NEW_FILES, STARTED, RESTARTED)
+EDITED_SOURCE, KILLED_JOBS = "edited source code:", "killed running jobs:"
+KILLED_ORCHESTRATOR = "killed because it did not stop"
 # Shorter words for the usual steps, by how a step's sentence begins. An empty text leaves the step to the report.
 STEPS = {
     r"(wrote|staged|reapplied) generation": NEW_FILES,
