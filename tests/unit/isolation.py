@@ -57,6 +57,17 @@ def isolated() -> list[str]:
     return prefix
 
 
+def as_user(uid: int, groups: t.Sequence[int] = ()) -> t.Callable[[], None]:
+    """Return the `preexec_fn` that starts a process as another user. In Python 3.8, `Popen` has no option for that."""
+
+    def switch() -> None:
+        os.setgroups(groups)
+        os.setgid(uid)
+        os.setuid(uid)
+
+    return switch
+
+
 def ask(module_name: str, **arguments: t.Any) -> t.Any:
     """What a module of the collection answers, from a process of its own, as each call is."""
     basic: t.Any = importlib.import_module("ansible.module_utils.basic")

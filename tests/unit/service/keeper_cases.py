@@ -117,7 +117,8 @@ def keeps_printing(job):
 
 
 def exit_status(pid):
-    return os.waitstatus_to_exitcode(until(lambda: (result := os.waitpid(pid, os.WNOHANG))[0] and result)[1])
+    status = until(lambda: (result := os.waitpid(pid, os.WNOHANG))[0] and result)[1]
+    return -os.WTERMSIG(status) if os.WIFSIGNALED(status) else os.WEXITSTATUS(status)
 
 
 class Node:

@@ -18,6 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs, 
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery, tokens
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
+from ansible_collections.ringrift.p2p.tests.unit.isolation import as_user
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as other users, which only root can")
 USER, OTHER_USER, PORT, TOKEN = 61001, 61002, 28791, "the-token-of-the-cluster"
@@ -56,9 +57,8 @@ def folder(monkeypatch):
 def listening(folder, groups=(), **environment):
     """Run the server as USER. The list that this yields has the tokens that it got, once the block has ended."""
     argv, received = ["/usr/bin/python3", "p2p_orchestrator.py", "--port", str(PORT)], []
-    identity = {"user": USER, "group": USER, "extra_groups": groups}
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL, "text": True}
-    with subprocess.Popen(argv, cwd=folder, env=environment, **identity, **pipes) as process:
+    with subprocess.Popen(argv, cwd=folder, env=environment, preexec_fn=as_user(USER, groups), **pipes) as process:
         try:
             assert process.stdout.readline() == "listening\n"
             yield received

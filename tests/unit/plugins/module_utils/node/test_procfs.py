@@ -16,6 +16,7 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
+from ansible_collections.ringrift.p2p.tests.unit.isolation import as_user
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -201,7 +202,7 @@ def test_a_replaced_executable_keeps_its_path(tmp_path):
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="only root can give up rights")
 def test_root_without_cap_sys_ptrace_reads_processes_as_their_owner() -> None:
     """In a container, processes of other users must still be identified."""
-    sleeper = subprocess.Popen(["sleep", "60"], user=65534, group=65534)
+    sleeper = subprocess.Popen(["sleep", "60"], preexec_fn=as_user(65534))
     look = (
         f"from {procfs.__name__} import process, open_files; found = process({sleeper.pid}); "
         f"print(found.executable, found.pid_namespace, len(open_files({sleeper.pid})) > 0)"
