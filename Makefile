@@ -163,7 +163,7 @@ ifndef SHORT
 	$(BIN)/python tests/simulation/model/explore.py --voters 3 --workers 0 --faults 1 --runs 2 --replaced 1
 endif
 
-sequences: setup ## random sequences of runs and events on a simulated cluster; OPTIONS="--seed 7 --shrink" plays others
+sequences: setup ## random sequences of runs and events on a simulated cluster; a new seed each time, or OPTIONS="--seed 7 --shrink"
 	$(BIN)/python tests/simulation/sequences/search.py $(if $(SHORT),--sequences 2) $(OPTIONS)
 
 faults: setup ## the fault matrix: every call of a restart fails, times out or loses its connection on a simulated node

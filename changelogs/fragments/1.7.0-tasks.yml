@@ -22,3 +22,4 @@ bugfixes:
   - A probe that timed out no longer invalidates a saved plan.
   - An update judges its commit by all nodes that have it. No voter gets it before a worker, or after most of the nodes that have it have crashed.
   - A diagnosis only blames a change if most comparable nodes fail with it.
+  - Ctrl-C during a change of leader no longer leaves two leaders.

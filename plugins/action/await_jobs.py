@@ -28,8 +28,12 @@ class ActionModule(ActionBase):
         first = _task_context.report_of(settings, state.setup["run"]["id"])
         deadline = _long_wait.began(first) + settings["long_wait"]
         work, call = state.plan["nodes"][name], module_caller(self, variables)
-        wait = _await_node.step(name, work, call, directory, first, deadline, earlier)
-        if wait.get("status") != earlier.get("status"):
+
+        def show(status: str) -> None:
             # The console shows a line that begins like this as its progress.
-            _task_context.display.display(wait["status"] if wait["finished"] else f"  [{name}] {wait['status']}")
+            _task_context.display.display(f"  [{name}] {status}")
+
+        wait = _await_node.step(name, work, call, directory, first, deadline, earlier, show)
+        if wait.get("status") != earlier.get("status"):
+            (_task_context.display.display if wait["finished"] else show)(wait["status"])
         return {"changed": False, "finished": wait["finished"], "wait": as_data(wait)}

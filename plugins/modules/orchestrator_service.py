@@ -285,6 +285,33 @@ options:
     description: A pause that O(check_pause) ignores, because it has ended and only its file is left on this node.
     type: dict
     version_added: 1.5.0
+  leader_change:
+    description:
+      - The node's part in a change of leader, which an interrupted run must not leave half done.
+      - With V(takes_over), the node falls back to its previous files if the run has ended by the time it leads.
+      - With V(steps_down), the node restarts even if the run ends meanwhile.
+    type: str
+    choices: [takes_over, steps_down]
+    version_added: 1.7.0
+  fallback_hosts_file:
+    description: The hosts file that the node gets after a fallback.
+    type: dict
+    version_added: 1.7.0
+    suboptions:
+      path:
+        description: The absolute path of the file.
+        type: path
+        required: true
+      content:
+        description: Its content. The default is the node's own copy.
+        type: str
+      preferred_leader:
+        description: The value of C(preferred_leader) in the file. Without this option, the key is removed.
+        type: str
+      modified:
+        description: When the content was last edited, in epoch seconds. The default is now.
+        type: float
+        version_added: 1.7.0
   watchdogs:
     description:
       - What to do with watchdog processes and units once the guard and the job check have allowed the restart.

@@ -76,6 +76,8 @@ class ServiceOptions(ServiceControl):
     lease: str | None
     check_pause: bool
     ended_pause: Pause | None
+    leader_change: t.Literal["takes_over", "steps_down"] | None
+    fallback_hosts_file: HostsFileRequest | None
     watchdogs: WatchdogPolicy
     unless_responding: bool
 

@@ -77,7 +77,7 @@ class RestartWithFallback:
         restart, result = self._restart, self.result
         self._node.check_run = check_run
         was_follower = self._is_follower()
-        problem = self._attempt(restart)
+        problem = self._attempt(restart) or self._abandoned_takeover(check_run)
         if restored := _restored_by(restart):
             self.file_diffs += restored["diff"]
         if not problem:
@@ -98,6 +98,7 @@ class RestartWithFallback:
             fallback["responds"] = self._responds()
             if was_follower:
                 self._clear_new_leadership()
+            self._withdraw_hosts_file()
         try:
             result["after"] = self._node.inspect()[2]
         except NODE_ERRORS:
@@ -112,6 +113,15 @@ class RestartWithFallback:
         except NODE_ERRORS as error:
             message = f"The service manager of {self._parameters['node_id']} failed: {error}."
             return {"msg": message, "failed_at": "start" if restart.node.progress.has_stopped else "stop"}
+        return {}
+
+    def _abandoned_takeover(self, check_run: t.Callable[[], None]) -> Problem:
+        """Fail the start of a new leader whose run has ended, because nothing would restart the former leader."""
+        if self._parameters["leader_change"] == "takes_over" and self.result["touched"]:
+            try:
+                check_run()
+            except StepFailure:
+                return {"msg": "The run has ended before the former leader stepped down.", "failed_at": "join"}
         return {}
 
     def _add_log(self, problem: Problem) -> None:
@@ -218,6 +228,15 @@ class RestartWithFallback:
                 self._node.voters.reset_leader(self._node.token())
         except StepFailure as failure:
             self.result["done"].append(str(failure))
+
+    def _withdraw_hosts_file(self) -> None:
+        """Give the hosts file a new date, so that gossip replaces the copies that name this node as the leader."""
+        generations, request = self._local.store, self._parameters["fallback_hosts_file"]
+        if generations and request:
+            try:
+                self._node.retrying(lambda: generations.synchronized(request))
+            except NODE_ERRORS as error:
+                self.result["done"].append(f"could not restore the hosts file: {error}")
 
     def _launch_previous_command(self) -> None:
         """Start the command of the orchestrator that was stopped. This needs neither a service manager nor files."""

@@ -36,7 +36,9 @@ class RunCheck:
 
     def __call__(self) -> None:
         """Raise StepFailure if the orchestrator must not be stopped or started any more."""
-        reason = "the run was cancelled" if self._is_disconnected() else self._new_pause()
+        # The new leader has already taken over. A former one that gave up now would go on leading beside it.
+        is_cancelled = self._is_disconnected() and self._parameters["leader_change"] != "steps_down"
+        reason = "the run was cancelled" if is_cancelled else self._new_pause()
         if reason:
             raise StepFailure("lease", f"{self._parameters['node_id']} is not restarted: {reason}.")
 

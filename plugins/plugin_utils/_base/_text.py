@@ -112,4 +112,4 @@ def format_duration(seconds: float) -> str:
     if seconds < 100:
         return f"{max(0.0, seconds):.0f} s"
     minutes = round(seconds / 60)
-    return f"{minutes} min" if minutes < 100 else f"{minutes // 60} h {minutes % 60} min"
+    return f"{minutes} min" if minutes < 100 else f"{minutes // 60} h {minutes % 60} min".removesuffix(" 0 min")

@@ -389,6 +389,11 @@ class RestartRecord(t.TypedDict):
     rolled_back: bool
 
 
+def former_leaders(run_plan: RunPlan) -> list[str]:
+    """Return the leaders that step down right after the new one has taken over."""
+    return run_plan["handover"]["former"] if "handover" in run_plan else []
+
+
 def keeps_planned_order(run_plan: RunPlan) -> bool:
     """Return whether the leader keeps its place among the waves, because it is being replaced or is missing."""
     return "handover" in run_plan or "leader_is_missing" in run_plan

@@ -63,7 +63,7 @@ class Invariants:
             frozen = [other for other in self.protected if (process := cluster.listener(other)) and process.frozen]
             if name in frozen:
                 deadline = cluster.now + (400 if name in self.in_maintenance else HANG_SECONDS)
-                while cluster.now < deadline and not cluster.responds(name):
+                while cluster.now < deadline and not (cluster.responds(name) and self.is_up(name)):
                     cluster.sleep(30)
 
             self.check_notes()
@@ -116,6 +116,8 @@ class Invariants:
             if process and process.status is not None:
                 require(name not in self.in_maintenance, "maintenance", f"the run has stopped {name}")
                 is_late = run.cancelled_at is not None and process.signalled_at > run.cancelled_at
+                # A change of leader is completed once the new leader has taken over.
+                is_late = is_late and not (name in before.leaders and self.leaders() - before.leaders)
                 require(not is_late, "cancelled", f"{name} was stopped after Ctrl-C")
 
         new = cluster.starts[before.start_count :]

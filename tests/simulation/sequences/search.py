@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import pathlib
+import secrets
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -19,10 +20,11 @@ SEQUENCES, STEPS = 150, 16
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--sequences", type=int, default=SEQUENCES)
-    parser.add_argument("--seed", type=int, default=0)
+    parser.add_argument("--seed", type=int, default=secrets.randbelow(10**9), help="the default is a new one")
     parser.add_argument("--shrink", action="store_true", help="shorten a failing sequence, which takes minutes")
     parser.add_argument("--kinds", nargs="*", default=[], help="only play these kinds of step, such as crash")
     arguments = parser.parse_args()
+    print(f"Seed {arguments.seed}", flush=True)
     sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
     from ansible_collections.ringrift.p2p.tests.simulation.sequences import invariants, steps
 

@@ -223,3 +223,28 @@ def test_the_leader_restarts_if_a_repair_changes_its_list_of_hosts(play, flag):
     leader = play.cluster.listener(FIRST)
     play.repair()
     assert play.cluster.listener(FIRST) is leader
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("call", [0, 1])
+@pytest.mark.parametrize(
+    ("module", "seconds"),
+    [*(("orchestrator_service", seconds) for seconds in (0, 3, 12)), ("orchestrator_alive", 0), ("node_config", 0)],
+)
+def test_a_change_of_leader_that_is_cancelled_leaves_one_leader(play, module, call, seconds):
+    play.begin(leader=FIRST, by_hand=(), protected=False)
+    play.follow_next()
+    play.failover(THIRD, busy="restart", cancel_in=(module, call, seconds))
+    for name in (THIRD, FIRST):
+        assert len(play.checks.leaders()) == 1
+        play.reboot(name)
+
+
+@pytest.mark.slow
+def test_a_hung_leader_comes_back_after_the_hosts_file_has_named_the_mac(play):
+    play.begin(leader=FIRST, by_hand={THIRD}, protected=True)
+    play.hang(THIRD)
+    play.follow_next()
+    play.protect(cancel_in=("node_config", 0, 0))
+    play.edit_hosts_file(MAC)
+    play.hang(FIRST)

@@ -22,9 +22,16 @@ from ._node_steps import ModuleCaller
 
 
 def step(
-    name: str, work: NodeWork, call: ModuleCaller, directory: str, first: Report, deadline: float, wait: NodeWait
+    name: str,
+    work: NodeWork,
+    call: ModuleCaller,
+    directory: str,
+    first: Report,
+    deadline: float,
+    wait: NodeWait,
+    show: t.Callable[[str], None] = lambda _status: None,
 ) -> NodeWait:
-    """Take the next step for one node, and return the new state of its wait."""
+    """Take the next step for one node, and return the new state of its wait. `show` announces a step of minutes."""
     later = _report_files.reports_after(directory, first["run"]["id"])
     if _long_wait.stop_reasons(first, later):
         return {**wait, "finished": True}
@@ -44,6 +51,7 @@ def step(
     result = t.cast(BusyResult, call(probe.module, probe.arguments, False))
     # A probe that has failed proves nothing, so the wait goes on.
     if result.get("busy") is False and now >= wait.get("retry_at", 0.0):
+        show(f"{name} is free, and gets its run")
         return _run_unless_taken(name, directory, first, {**wait, "free_at": wait.get("free_at") or now}, deadline)
     jobs = result.get("jobs")
     status = _job_text.waiting_for(name, jobs) if jobs else f"waiting to check {name} again"

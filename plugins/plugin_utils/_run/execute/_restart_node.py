@@ -13,7 +13,7 @@ from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePoli
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult, RestartResult, TaskResult
 from ..._report import _job_text
-from ..._report._run_types import NodeWork, RollbackTarget
+from ..._report._run_types import NodeWork, RollbackTarget, former_leaders
 from .._state import RunState
 from .._types import Wave
 from ._modules import ServiceOperation, node_config, orchestrator_busy, orchestrator_service
@@ -34,8 +34,12 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
     unguarded = run_plan.get("recovering") and name in run_plan["voters"]
     # Voters only share a wave because they were down. If one has come up since, it must not stop with the others.
     shares_wave = name in run_plan["voters"] and len(set(wave["nodes"]) & set(run_plan["voters"])) > 1
+    handover = run_plan.get("handover")
+    takes_over = handover is not None and name == run_plan["successor"]
     return {
         **work["service"],
+        "leader_change": "takes_over" if takes_over else "steps_down" if name in former_leaders(run_plan) else None,
+        "fallback_hosts_file": handover["hosts_file"] if handover and takes_over else None,
         "watchdogs": work["rivals"] or "leave",
         "unless_responding": work["only_unresponsive"] or (shares_wave and not unguarded and not work["back"]),
         "reset_leader": work["reset_leader"],

@@ -14,7 +14,7 @@ from ..._base import _command, _text
 from ..._base._outcome import OutcomeStatus, StartedProcess
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Trait
-from ..._report._run_types import RunPlan
+from ..._report._run_types import RunPlan, former_leaders
 from .._state import RunState
 from .._types import Confirmation
 from . import _handover, _waves
@@ -37,7 +37,11 @@ def before_wave(state: RunState, now: float) -> Confirmation:
     last, down = state.last_wave, state.plan["before"]["work"]["down"]
     if not last or _waves.stop_reason(state):
         return {"nodes": [], "wait": 0.0, "repeat": False}
-    return _confirmation(state, [name for name in _waves.upcoming(state, last) if name not in down], now)
+    upcoming = _waves.upcoming(state, last)
+    check = _confirmation(state, [name for name in upcoming if name not in down], now)
+    # Until the former leader's restart has been requested, an interruption leaves two leaders.
+    is_urgent = not check["wait"] and not set(upcoming).isdisjoint(former_leaders(state.plan))
+    return {**check, "nodes": []} if is_urgent else check
 
 
 def at_end(state: RunState, now: float) -> Confirmation:
