@@ -32,7 +32,7 @@ class ActionModule(_task_context.RunAction):
             home=os.path.expanduser("~"),
             folder=os.getcwd(),
             ansible_playbook=os.path.abspath(sys.argv[0]),
-            options=_task_context.inventory_options(),
+            options=_command_line.inventory_options(),
             environment=os.environ,
         )
         try:

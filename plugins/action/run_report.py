@@ -98,7 +98,7 @@ class ActionModule(_task_context.ControllerAction):
         if not url:
             return None
         directory, report = _report_files.directory_of(settings), _report_files.with_stored_history(report, settings)
-        return _notify.notify(directory, url, report, is_trial=_schedule_trial.is_running())
+        return _notify.notify(directory, url, report, _command_line.terminal(), is_trial=_schedule_trial.is_running())
 
     def _send_heartbeat(
         self, report: Report, message: NotificationOutcome | None, task_vars: Variables
@@ -142,7 +142,7 @@ class ActionModule(_task_context.ControllerAction):
             "survivors": ",".join(survivors if recovers else ()),
             "leader": setup["settings"]["p2p_leader"] or "",
             "gone": ",".join(setup["settings"]["p2p_gone"]),
-            "given": _task_context.inventory_options(),
+            "given": _command_line.inventory_options(),
             "options": options,
             "secret_options": secret_options,
             "busy": setup["settings"]["p2p_busy"],

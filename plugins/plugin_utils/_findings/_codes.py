@@ -55,7 +55,6 @@ class Trait(enum.Flag):
     NO_ACCESS = enum.auto()  # Its node was not checked at all.
     SKIPPED = enum.auto()  # It replaces all other findings of its node.
     NEEDS_CONNECTION = enum.auto()  # It can't be detected on a node that is down.
-    ALERTS_AT_ONCE = enum.auto()  # One check is enough for an alert.
     NEEDS_QUEUE = enum.auto()  # It is only resolved if the leader's work queue could be read.
     NEEDS_ALL_NODES = enum.auto()  # Other nodes detect it, which a run with a limit does not query.
 
@@ -114,7 +113,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "KEEPER_OUTDATED": CodeEntry(),
     "LEADER_ASTRAY": CodeEntry(Trait.CONSEQUENCE | Trait.NEEDS_RESTART | Trait.SECOND_LEADER | Trait.LEADERSHIP),
     "LEADER_DISAGREEMENT": CodeEntry(Trait.CONSEQUENCE | Trait.NO_SINGLE_LEADER | Trait.LEADERSHIP),
-    "LEADER_DOWN": CodeEntry(Trait.CAUSE | Trait.NO_SINGLE_LEADER | Trait.LEADERSHIP | Trait.ALERTS_AT_ONCE),
+    "LEADER_DOWN": CodeEntry(Trait.CAUSE | Trait.NO_SINGLE_LEADER | Trait.LEADERSHIP),
     "LEADER_FORCED": CodeEntry(Trait.CAUSE | Trait.SECOND_LEADER | Trait.LEADERSHIP),
     "LEADER_UNKNOWN": CodeEntry(Trait.CAUSE | Trait.LEADERSHIP),
     "LEADER_UNMANAGED": CodeEntry(Trait.CAUSE | Trait.NO_SINGLE_LEADER | Trait.LEADERSHIP),

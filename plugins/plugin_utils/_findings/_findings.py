@@ -25,6 +25,14 @@ class KnownCause(t.TypedDict):
     remedy: str
 
 
+class ReportedStall(t.TypedDict):
+    """The stall that a finding is about. A log shows one for an hour, so several checks may report the same."""
+
+    node: str
+    began: t.Annotated[float | None, "epoch seconds; null: since the previous check"]
+    seconds: t.Annotated[float, "it has lasted at least this long"]
+
+
 class BasicFinding(t.TypedDict):
     """The part of a finding about a node or the cluster that reports show."""
 
@@ -42,6 +50,7 @@ class BasicFinding(t.TypedDict):
     headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
     obstacle: t.NotRequired[t.Annotated[ObstacleName, "why runs do not repair it, or why its remedy is another one"]]
     dead_leader: t.NotRequired[t.Annotated[str, "the leader that is down"]]
+    stall: t.NotRequired[ReportedStall]
     cause: t.NotRequired[t.Annotated[KnownCause, "why a node can't be checked, if that is known"]]
     problem: t.NotRequired[t.Annotated[str, "the entry of `problems` that it explains"]]
     skipped: t.NotRequired[t.Annotated[list[str], "why a repair skips the node"]]

@@ -9,8 +9,8 @@ import re
 import typing as t
 
 from .._base import _text
-from .._findings._catalogue import CATALOGUE, CAUSES, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
-from . import _headline, _history, _layout, _node_table, _report, _snapshot
+from .._findings._catalogue import CATALOGUE, CAUSES, SEVERE, Trait
+from . import _headline, _layout, _node_table, _report, _snapshot, _symptoms
 from ._report import FindingGroup
 from ._types import ClusterSnapshot, ReportedFinding
 
@@ -23,49 +23,6 @@ MAX_NAMES, MAX_REPAIR_NAMES, MAX_MINOR_NAMES = 600, 80, 36
 # A word with a digit, such as a count, an ID or a node's name, together with a unit that follows it.
 _FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
-FindingsByNode = dict[str | None, list[ReportedFinding]]
-
-
-def _explanations(finding: ReportedFinding, by_node: FindingsByNode) -> list[ReportedFinding]:
-    """Return the findings of its node, or of the cluster, from which a finding follows."""
-    code = finding["code"]
-    others = [other for other in by_node.get(finding["node"], ()) if other["code"] != code]
-    if code in OUTAGE_SYMPTOMS:
-        explains = (Trait.JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
-        severe = (other for other in others if other["severity"] in SEVERE)
-        return [other for other in severe if other["code"] in explains or prevents_joining(other["cause_name"])]
-    if code == "START_LIMIT_HIT":
-        return [other for other in others if other["code"] == "STALE_LOCK" and not _explanations(other, by_node)]
-    if code == "STALE_LOCK":
-        return [other for other in others if other["code"] in ("RESTART_LOOP", "IMPORTS_BROKEN")]
-    if code in Trait.DRIFT.codes:
-        return [other for other in others if other["repair"] or other["code"] == "BUSY"]
-    if code == "SEED_DEAD":
-        codes: t.AbstractSet[Code] = {"LEADER_DOWN"}
-    elif code in Trait.LEADERSHIP.codes & Trait.CONSEQUENCE.codes:
-        codes = (Trait.SECOND_LEADER | Trait.NO_SINGLE_LEADER).codes & Trait.CAUSE.codes
-    else:
-        return []
-    return [other for findings in by_node.values() for other in findings if other["code"] in codes]
-
-
-def _unmuted_by_node(snapshot: ClusterSnapshot) -> FindingsByNode:
-    by_node: FindingsByNode = {}
-    for finding in snapshot["findings"]:
-        if not finding.get("muted"):
-            by_node.setdefault(finding["node"], []).append(finding)
-    return by_node
-
-
-def severe_causes_of_symptoms(snapshot: ClusterSnapshot) -> dict[str, list[str]]:
-    """Return the keys of the findings that follow from severe causes, each with the keys of those causes."""
-    by_node, causes = _unmuted_by_node(snapshot), {}
-    for finding in snapshot["findings"]:
-        roots = [other for other in _explanations(finding, by_node) if not _explanations(other, by_node)]
-        if severe := [_history.key(root) for root in roots if _history.is_severe(root)]:
-            causes[_history.key(finding)] = severe
-    return causes
-
 
 def _explains_missing_voter(finding: ReportedFinding) -> bool:
     """Return whether a voter's block replaces that of QUORUM_AT_RISK, if a run would repair the latter."""
@@ -74,8 +31,8 @@ def _explains_missing_voter(finding: ReportedFinding) -> bool:
 
 def causes_and_symptoms(snapshot: ClusterSnapshot) -> tuple[list[FindingGroup], list[FindingGroup]]:
     """Return the groups of causes, and those of the findings that only follow from them."""
-    by_node = _unmuted_by_node(snapshot)
-    causes = [finding for finding in snapshot["findings"] if not _explanations(finding, by_node)]
+    by_node = _symptoms.unmuted_by_node(snapshot)
+    causes = [finding for finding in snapshot["findings"] if not _symptoms.explanations(finding, by_node)]
     voters = (name for name, node in snapshot["nodes"].items() if node.get("voter"))
     if any(_explains_missing_voter(finding) for name in voters for finding in by_node.get(name, ())):
         causes = [item for item in causes if not (item["code"] == "QUORUM_AT_RISK" and item["repairable"])]
@@ -119,7 +76,7 @@ def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | Non
     details = [
         names[len(first) :].strip(),
         f"{_text.one_line(group['summary'])}. {_who_fixes(group)}".strip(),
-        *(() if is_routine else _evidence(group)),
+        *(() if is_routine else evidence_of(group)),
         group["mute_ended"] or "",
     ]
     return [f"{title:<{columns - len(code) - 2}}  {code}", *_layout.labelled("", filter(None, details), width)]
@@ -171,7 +128,7 @@ def minor_text(groups: t.Iterable[FindingGroup]) -> list[str]:
         muted, notes = group["muted"], [_names(group, MAX_MINOR_NAMES)]
         notes += [_text.one_line(f"muted until {muted['until']}: {muted['reason']}")] if muted else []
         # Whoever wants to repair must know whom to ask.
-        notes += _evidence(group)[:1] if group["code"] == "PAUSED" else []
+        notes += evidence_of(group)[:1] if group["code"] == "PAUSED" else []
         note = "; ".join(filter(None, notes))
         parts.append(f"{group['cause_name']} ({note})" if note else group["cause_name"])
     return [", ".join(dict.fromkeys(parts))] if parts else []
@@ -207,7 +164,7 @@ def _other_causes(group: FindingGroup) -> list[str]:
     return [*lines.values()][1:]
 
 
-def _evidence(group: FindingGroup) -> list[str]:
+def evidence_of(group: FindingGroup) -> list[str]:
     """Return the evidence that all nodes share, or else that of the first node and of those with other causes."""
     evidence = [line for line, owners in group["evidence"] if len(set(owners)) == len(group["nodes"])]
     if group["evidence"] and group["evidence"][0][0] not in evidence:

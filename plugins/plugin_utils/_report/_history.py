@@ -134,12 +134,13 @@ def _with_causes(records: t.Mapping[str, FindingRecord], keys: t.Sequence[str]) 
 def parse(report: object) -> FindingHistory:
     """Return the valid parts of the history in an earlier report."""
     history = report.get("history") if isinstance(report, dict) else None
-    parts = ("runs", "findings", "activity", "checks", "repeats")
-    runs, records, activity, checks, repeats = (
+    parts = ("runs", "findings", "activity", "checks", "checks_format", "repeats")
+    runs, records, activity, checks, checks_format, repeats = (
         history.get(part) if isinstance(history, dict) else None for part in parts
     )
-    valid_checks = (_validation.checked(check, PastCheck) for check in (checks if isinstance(checks, list) else ()))
-    return {
+    entries = (entry for entry in (checks if isinstance(checks, list) else ()) if isinstance(entry, dict))
+    valid_checks = (_validation.checked({"nodes": {}, "problems": {}, **entry}, PastCheck) for entry in entries)
+    valid: FindingHistory = {
         "checks": list(filter(None, valid_checks)),
         "repeats": [run for run in repeats if isinstance(run, str)] if isinstance(repeats, list) else [],
         "activity": _activity.parse(activity),
@@ -150,6 +151,7 @@ def parse(report: object) -> FindingHistory:
             if _has_keys(entry, RECORD_TYPES) and _has_keys(entry.get("muted", UNMUTED), dict.fromkeys(UNMUTED, str))
         },
     }
+    return {**valid, "checks_format": checks_format} if isinstance(checks_format, int) else valid
 
 
 def _has_keys(entry: object, types: t.Mapping[str, type]) -> bool:

@@ -68,6 +68,13 @@ def next_step(report: Report) -> NextStep:
     return step._replace(why=_request.respelled(step.why, run.get("playbook_folder")), command=command)
 
 
+def step_for(group: FindingGroup, report: Report) -> NextStep:
+    """Return the step for one group of findings, whether or not it is the most urgent one."""
+    step = _with_keep_trainings(_manual_step(group), report)
+    is_ansible = step.command.startswith("ansible")
+    return step._replace(command=for_same_cluster(step.command, report["run"])) if is_ansible else step
+
+
 def undo_command(run: ReportedRun) -> str | None:
     """Return the command that undoes a run and the earlier runs of the same update, if there is anything to undo."""
     if (

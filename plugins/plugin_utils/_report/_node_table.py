@@ -19,13 +19,7 @@ _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 
 def lines(snapshot: ClusterSnapshot, coverage: Coverage, width: int | None = None) -> list[str]:
     """Return the table, with the leader first and values that need attention in capitals. It may omit columns."""
-    troubled = {finding["node"] for finding in snapshot["findings"] if _history.is_severe(finding)}
-    troubled.update(_resolution.parse_key(key)[1] for key in coverage["unconfirmed"])
-    rows = []
-    for name, node in snapshot["nodes"].items():
-        is_seen = name not in coverage["unchecked"] and name not in coverage["partly_checked"]
-        rows.append(_row(name, node, snapshot, "FAULT" if name in troubled else "ok" if is_seen else "unchecked"))
-    rows.sort(key=lambda row: (_ROLES.index(row[1]), _text.natural_key(row[0])))
+    rows = list(rows_by_node(snapshot, coverage).values())
     notable = [row for row in rows if row[2] not in ("ok", "unchecked") or row[5] not in ("busy", "-")]
     shown = rows if len(rows) <= MAX_NODES else notable[:MAX_NODES]
     widths = [max(map(len, column)) for column in zip(HEADER, *shown)]
@@ -35,6 +29,17 @@ def lines(snapshot: ClusterSnapshot, coverage: Coverage, width: int | None = Non
     omitted = len(rows) - len(shown)
     are_ok = ", all ok" if all(row[2] == "ok" for row in rows if row not in shown) and len(shown) < MAX_NODES else ""
     return table + [f"{_text.pluralize(omitted, 'node')} not listed{are_ok}"] * bool(omitted)
+
+
+def rows_by_node(snapshot: ClusterSnapshot, coverage: Coverage) -> dict[str, tuple[str, ...]]:
+    """Return the cells of each node under HEADER, with the leader first and the workers last."""
+    troubled = {finding["node"] for finding in snapshot["findings"] if _history.is_severe(finding)}
+    troubled.update(_resolution.parse_key(key)[1] for key in coverage["unconfirmed"])
+    rows = {}
+    for name, node in snapshot["nodes"].items():
+        is_seen = name not in coverage["unchecked"] and name not in coverage["partly_checked"]
+        rows[name] = _row(name, node, snapshot, "FAULT" if name in troubled else "ok" if is_seen else "unchecked")
+    return dict(sorted(rows.items(), key=lambda item: (_ROLES.index(item[1][1]), _text.natural_key(item[0]))))
 
 
 def state_of(node: NodeSummary) -> str | None:

@@ -18,6 +18,7 @@ import typing as t
 from ...module_utils._node import files
 from . import _alerts, _snapshot, _webhook
 from ._types import Report
+from .chat._terminal import Terminal
 
 STATE_FILE = "told.json"
 # One byte that is shared with Ansible's forked workers. It is set once this run has decided on its notification.
@@ -32,7 +33,12 @@ class NotificationOutcome(t.NamedTuple):
 
 
 def notify(
-    directory: str, webhook_url: str, result: Report | _alerts.CheckResult, *, is_trial: bool = False
+    directory: str,
+    webhook_url: str,
+    result: Report | _alerts.CheckResult,
+    terminal: Terminal | None = None,
+    *,
+    is_trial: bool = False,
 ) -> NotificationOutcome:
     """Send a message if there is something to report. The trial of a scheduled check always sends one.
 
@@ -43,11 +49,11 @@ def notify(
         if isinstance(result, _alerts.CheckResult):
             check = result
         else:
-            check = _alerts.check_result(result, _alerts.known_problems(state), state.get("witnesses"))
+            check = _alerts.check_result(result, _alerts.known_problems(state), state["witnesses"])
         storage_error = _store(directory, state)
         if is_trial:
             state.update({"at": 0.0, "summarized": 0.0})
-        decision = _alerts.decide(check, state, time.time(), storage_error)
+        decision = _alerts.decide(check, state, time.time(), storage_error, terminal)
         outcome = NotificationOutcome("none sent, because no change is confirmed since the last one")
         updated = decision.if_delivered
         if decision.text is not None:
@@ -90,7 +96,7 @@ def mark_handled() -> None:
     _HANDLED[0] = 1
 
 
-def alert_at_exit(destination: t.Callable[[], tuple[str, str] | None]) -> None:
+def alert_at_exit(destination: t.Callable[[], tuple[str, str] | None], terminal: Terminal) -> None:
     """Send an alert when this process exits, unless the run has reached its own notification by then.
 
     This covers every error that stops Ansible before the report. `destination` returns the folder of the reports and
@@ -101,8 +107,8 @@ def alert_at_exit(destination: t.Callable[[], tuple[str, str] | None]) -> None:
     def alert() -> None:
         target = None if _HANDLED[0] or os.getpid() != process else destination()
         if target:
-            reason = "Ansible stopped before the report. Run the command below to see the error."
-            outcome = notify(*target, _alerts.failed_check(reason))
+            reason = "Ansible stopped before the report."
+            outcome = notify(*target, _alerts.failed_check(reason), terminal)
             sys.stderr.write(f"message  {outcome.text}\n")
 
     atexit.register(alert)

@@ -29,8 +29,8 @@ from . import (
     _gpus,
     _headline,
     _history,
-    _last_day,
     _next_step,
+    _node_table,
     _plan_text,
     _protection,
     _report,
@@ -40,6 +40,7 @@ from . import (
     _verdict,
 )
 from ._types import NodeSummary, Report, ReportedRestart, SavedPlan
+from .record import _last_day, _week
 
 # In larger clusters, the reachability matrix shows providers instead of nodes.
 MAX_MATRIX_NODES = 40
@@ -129,6 +130,7 @@ def _rendered(name: str, report: Report) -> str:
     ]
     causes, symptoms = _causes.causes_and_symptoms(after)
     snapshots = {"Before": before, "After": after} if report["verified"] else {"Now": after}
+    rows = _node_table.rows_by_node(after, _verdict.coverage_of(report))
     return _template(name).render(
         report=report,
         run=report["run"],
@@ -150,7 +152,9 @@ def _rendered(name: str, report: Report) -> str:
         symptoms=_groups(symptoms),
         ended=_groups(_report.group_findings(resolved, before["nodes"])),
         changes=_change_text.lines(report),
-        nodes=_nodes(report),
+        nodes=_nodes(report, rows),
+        header=_node_table.HEADER,
+        week=_week.of(report["history"].get("checks", ()), rows),
         keeping=[node for node, state in after["nodes"].items() if state.get("keeps_jobs")],
         matrix=_matrix(report),
         restarts=_timeline(report["restarts"]),
@@ -172,9 +176,10 @@ def _groups(groups: t.Iterable[_report.FindingGroup]) -> list[TemplateValues]:
     ]
 
 
-def _nodes(report: Report) -> list[TemplateValues]:
-    """Return each node's role and its state before and after. Healthy, unchanged nodes come last."""
+def _nodes(report: Report, rows: t.Mapping[str, t.Sequence[str]]) -> list[TemplateValues]:
+    """Return each node's role, its state before and after, and its row. Healthy, unchanged nodes come last."""
     before, after, topology = report["before"]["nodes"], report["after"]["nodes"], report["cluster"]["nodes"]
+    positions = {name: number for number, name in enumerate(rows)}
 
     def is_uneventful(name: str) -> bool:
         states = (before.get(name, ABSENT_NODE), after.get(name, ABSENT_NODE))
@@ -184,11 +189,12 @@ def _nodes(report: Report) -> list[TemplateValues]:
         {
             **(topology.get(name) or dict.fromkeys(("voter", "relay", "relays", "nat"))),
             "name": name,
+            "cells": rows.get(name),
+            "position": positions.get(name),
             "provider": (name in topology and topology[name]["provider"]) or "other",
             "leader": report["after"]["leader_agreed"] and report["after"]["leader"] == name,
             "before": before.get(name, ABSENT_NODE),
             "after": after.get(name, ABSENT_NODE),
-            "gpus": _gpus.describe(after.get(name, ABSENT_NODE).get("gpus")),
         }
         for name in sorted(sorted({*before, *after, *topology}), key=is_uneventful)
     ]

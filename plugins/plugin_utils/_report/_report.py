@@ -22,7 +22,7 @@ from .._findings._catalogue import Cause, Code, Severity, Stage
 from .._findings._findings import Finding
 from .._observation._facts import Observations
 from .._plan import _reachability
-from . import _gpus, _history, _last_day, _protection, _resolution, _result, _snapshot, _verdict
+from . import _gpus, _history, _protection, _resolution, _result, _snapshot, _verdict
 from ._retired_keys import with_retired_keys
 from ._run_types import ClusterSummary, PlanSummary, RestartRecord
 from ._types import (
@@ -40,6 +40,7 @@ from ._types import (
     SavedEvidence,
     TrendPoint,
 )
+from .record import _checks, _record
 
 # The placeholder for the node of a finding that is about the whole cluster.
 CLUSTER = "the cluster"
@@ -235,12 +236,12 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
         "reached": report["reached"],
     }
     activity = report.get("history", past).get("activity") or past["activity"]
-    checks = _last_day.with_checks_of(report, past["checks"])
     report["history"] = {
         "runs": [*past["runs"], point][-_history.MAX_RUNS :],
         "findings": records,
         "activity": with_retired_keys(activity),
-        "checks": checks,
+        "checks": _checks.recorded(report, _record.of_report(earlier, past)),
+        "checks_format": _record.FORMAT,
         "repeats": past["repeats"],
     }
     return report

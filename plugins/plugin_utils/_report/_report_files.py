@@ -17,8 +17,9 @@ from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
 from .._findings._catalogue import Trait
-from . import _headline, _history, _last_day, _next_step, _page, _report, _result, _screen, _verdict
+from . import _headline, _history, _next_step, _page, _report, _result, _screen, _verdict
 from ._types import EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
+from .record import _record
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
 MAX_FOLDERS_TRIED = 10
@@ -183,7 +184,7 @@ def with_stored_history(report: Report, settings: ReportSettings) -> Report:
 def _expire_repeats(directory: str, report: Report) -> None:
     """Delete the reports of checks without news after a day, and list this report if it is one of them."""
     history, run = report["history"], report["run"]
-    cutoff = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _last_day.DAY))
+    cutoff = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _record.DAY))
     for name in set(_run_ids(directory)).intersection(name for name in history["repeats"] if name < cutoff):
         with contextlib.suppress(OSError):
             folder = os.path.join(directory, name)

@@ -13,7 +13,7 @@ from __future__ import annotations
 import typing as t
 
 from .._base import _providers
-from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, SEVERE, Code, Trait
+from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, RETIRED_CAUSES, SEVERE, Code, Trait
 from .._findings._work import OUTCOME_OF
 from . import _history, _snapshot
 from ._types import ClusterSnapshot, Report
@@ -75,6 +75,19 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     if node:
         return _is_resolved_on_node(code, node, report)
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
+
+
+def is_retired(key: str) -> bool:
+    """Return whether no rule reports a cause any more. A key with only a code may stand for any of its causes."""
+    name = key.partition(" ")[0]
+    return any(name in (cause, cause.partition(".")[0]) for cause in RETIRED_CAUSES)
+
+
+def is_unmonitored(key: str, report: Report) -> bool:
+    """Return whether a problem's node is in maintenance or no longer a member. The cluster still needs a leader."""
+    code, name = parse_key(key)
+    node = report["after"]["nodes"].get(name)
+    return bool(name) and code not in Trait.LEADERSHIP.codes and (node is None or "MAINTENANCE" in node["findings"])
 
 
 def _fails_for_other_cause(key: str, found: t.Container[str]) -> bool:

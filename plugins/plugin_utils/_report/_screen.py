@@ -19,7 +19,6 @@ from . import (
     _gpus,
     _headline,
     _job_text,
-    _last_day,
     _layout,
     _next_step,
     _node_table,
@@ -31,6 +30,7 @@ from . import (
     _verdict,
 )
 from ._types import ClusterSnapshot, Coverage, Report, ReportedRun
+from .record import _last_day
 
 # Beside the causes, the table of nodes is only printed if both together have at most this many lines.
 MAX_TABLE_AND_CAUSES = 18

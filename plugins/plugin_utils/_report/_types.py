@@ -13,7 +13,7 @@ from .._base._settings import Task
 from .._diagnosis._activity import Activity
 from .._diagnosis._types import GpuCount, NodeVitals
 from .._findings._catalogue import Code, Severity
-from .._findings._findings import BasicFinding
+from .._findings._findings import BasicFinding, ReportedStall
 from .._observation._status import HealthStatus
 from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, TrainingRisk
 
@@ -214,6 +214,28 @@ class FindingRecord(t.TypedDict):
     severe: t.NotRequired[t.Annotated[bool, "it was critical or high, and not muted, when it was last seen"]]
 
 
+NodeState = t.Literal["working", "idle", "cut_off", "down", "unknown"]
+
+
+class NodeAtCheck(t.TypedDict):
+    """What a check has seen of a node."""
+
+    state: t.Annotated[NodeState, "idle: a GPU does no useful work; cut_off: it runs, but sends no heartbeats"]
+    cause: str | None
+    gpus: t.Annotated[int | None, "null: the check could not count them"]
+    working: t.Annotated[int, "how many of them did useful work"]
+
+
+class ProblemAtCheck(t.TypedDict):
+    """What a check has seen of a severe or medium finding that is not muted."""
+
+    status: t.Annotated[t.Literal["severe", "medium", "unverified"], "unverified: neither found nor seen to be gone"]
+    checks_needed: t.Annotated[int, "after how many checks in a row it counts as lasting"]
+    is_symptom: t.Annotated[bool, "another severe finding explains it"]
+    evidence: t.Annotated[str, "its first line, from the last check that has found it"]
+    stall: ReportedStall | None
+
+
 class PastCheck(t.TypedDict):
     """One check of the whole cluster."""
 
@@ -222,6 +244,8 @@ class PastCheck(t.TypedDict):
     down_count: int
     had_leader: bool
     causes: t.Annotated[list[str], "why nodes were not connected, as codes or in words, or `no node was reached`"]
+    nodes: t.NotRequired[t.Annotated[dict[str, NodeAtCheck | None], "the changes since the last check; null: removed"]]
+    problems: t.NotRequired[t.Annotated[dict[str, ProblemAtCheck | None], "the same, by their cause and their node"]]
 
 
 class FindingHistory(t.TypedDict):
@@ -229,6 +253,7 @@ class FindingHistory(t.TypedDict):
     findings: dict[str, FindingRecord]
     activity: t.NotRequired[Activity]
     checks: t.NotRequired[t.Annotated[list[PastCheck], "those of the last seven days"]]
+    checks_format: t.NotRequired[t.Annotated[int, "missing: 1, in which checks lack `nodes` and `problems`"]]
     repeats: t.NotRequired[t.Annotated[list[str], "the checks without news, whose reports are deleted after a day"]]
 
 

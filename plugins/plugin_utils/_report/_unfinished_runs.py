@@ -14,7 +14,7 @@ import time
 from ...module_utils._cluster.lease import identity
 from ...module_utils._node import files, formats
 from .._base._settings import TASKS
-from . import _last_day
+from .record import _last_day, _record
 
 FORMAT = 1
 PREFIX = ".unfinished-"
@@ -52,7 +52,7 @@ def describe(directory: str, own_pid: int, *, forget: bool) -> list[str]:
                 sentences.append(f"{run} was killed or failed before its report. Its work may be unfinished.")
             elif record["pid"] != own_pid:
                 sentences.append(f"{run} is still running (PID {record['pid']}).")
-            is_obsolete = forget or now - record["started"] > _last_day.KEPT_SECONDS
+            is_obsolete = forget or now - record["started"] > _record.KEPT_SECONDS
             if record["pid"] == own_pid or (is_obsolete and not is_running):
                 path.unlink()
     return sentences

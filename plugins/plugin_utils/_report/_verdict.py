@@ -13,8 +13,9 @@ import typing as t
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings._catalogue import OUTAGE_SYMPTOMS, Trait
-from . import _gpus, _history, _last_day, _resolution, _snapshot
+from . import _gpus, _history, _resolution, _snapshot
 from ._types import ClusterSnapshot, Coverage, FindingHistory, Report, UncheckedReason, Verdict
+from .record import _last_day, _record
 
 # The most nodes, and the most findings, that a sentence lists.
 MAX_NAMES = 3
@@ -84,7 +85,7 @@ def coverage(
         "unchecked": unchecked,
         "partly_checked": partly_checked,
         "unconfirmed": unconfirmed,
-        "gaps": _last_day.gaps(history.get("checks", []), now),
+        "gaps": _last_day.gaps((check["time"] for check in history.get("checks", [])), now),
     }
 
 
@@ -94,7 +95,7 @@ def _unconfirmed(snapshot: ClusterSnapshot, history: FindingHistory, now: float)
     unconfirmed = {}
     for key, record in history["findings"].items():
         age = now - (epoch_seconds(record["last_seen"]) or 0.0)
-        if key in found or not (record["present"] and record.get("severe")) or age > _last_day.KEPT_SECONDS:
+        if key in found or not (record["present"] and record.get("severe")) or age > _record.KEPT_SECONDS:
             continue
         code, name = _resolution.parse_key(key)
         node = snapshot["nodes"].get(name)

@@ -9,6 +9,7 @@ Anyone who knows the webhook's URL can post to the channel. So the URL never app
 from __future__ import annotations
 
 import hashlib
+import html
 import http.client
 import json
 import os
@@ -203,5 +204,9 @@ def _confirming(url: str) -> str:
 def _body(url: str, text: str) -> dict[str, t.Any]:
     if _is_discord(url) and not urllib.parse.urlsplit(url).path.rstrip("/").endswith("/slack"):
         return {"content": text[:DISCORD_MAX_LENGTH], "allowed_mentions": {"parse": []}}
-    # Slack and Mattermost read these characters as the beginning of a link or a mention.
-    return {"text": text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")}
+    # Slack and Mattermost read these characters as the beginning of a link or a mention. Mattermost does not decode
+    # them in a code block, so the `&&` of a command stays, which begins nothing.
+    escaped = " && ".join(html.escape(part, quote=False) for part in text.split(" && "))
+    # Slack turns addresses into links even in a code block.
+    is_slack = re.search(r"(^|\.)slack(-gov)?\.com\Z", urllib.parse.urlsplit(url).hostname or "")
+    return {"text": escaped, "parse": "none", "unfurl_links": False} if is_slack else {"text": escaped}

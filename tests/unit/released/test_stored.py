@@ -299,12 +299,46 @@ def test_the_keepers_journal_is_read(place, monkeypatch):
     assert [job["script"] for job in journal.lost_jobs(node)] == ["train.py"]
 
 
-@pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
-def test_open_alerts_keep_their_severities_and_times(place):
-    stored = json.loads((place / "checks/told.json").read_text())
-    assert stored["severities"]
-    state = _alerts.parse_state(stored)
-    assert all(state[key] == stored[key] for key in stored.keys() - {"format"})
+def check_after_upgrade(place, monkeypatch, minutes, make):
+    """Run a check some minutes after the last one of the earlier release. Return its report and its messages."""
+    now, messages = 1770004800.0 + 60 * minutes, []
+    monkeypatch.setattr(_webhook, "send", lambda _url, text: messages.append(text))
+    monkeypatch.setattr(time, "time", lambda: now)
+    started = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
+    report = make(id=started.replace("-", "").replace(":", ""), started=started, diagnose_only=True)
+    settings = {"p2p_reports_directory": f"{place}/checks", "p2p_muted_findings": [], "p2p_fail_on": "none"}
+    _notify.notify(f"{place}/checks", "https://chat.example/hook", _report_files.with_stored_history(report, settings))
+    return _report_files.write(report, [], settings)["ansible_stats"]["data"]["p2p_report"], messages
+
+
+@pytest.mark.parametrize("sample", since("d022365e"), indirect=True)
+def test_open_alerts_end_with_their_whole_duration_and_the_week_has_the_earlier_checks(place, monkeypatch):
+    assert check_after_upgrade(place, monkeypatch, 30, lambda **run: cases.diagnosed(22, 2, **run))[1] == []
+    assert check_after_upgrade(place, monkeypatch, 60, cases.healthy)[1] == []
+    report, (message,) = check_after_upgrade(place, monkeypatch, 90, cases.healthy)
+    assert "🟢 vultr-node-5 is connected again, after 2 h." in message
+    assert "🟢 Over on runpod-node-3 after 2 h" in message
+    assert (report["history"]["checks_format"], len(report["history"]["checks"])) == (2, 6)
+    page = (place / "checks/latest/report.html").read_text()
+    assert "runpod-node-3: down (STALE_LOCK) for 2 h" in page
+    assert "not checked for 1 h 30 min" in page
+
+
+@pytest.mark.parametrize("sample", since("d022365e"), indirect=True)
+def test_a_problem_that_an_earlier_release_has_seen_once_alerts_with_the_next_check(place, monkeypatch):
+    path = place / "checks/told.json"
+    path.write_text(json.dumps({**json.loads(path.read_text()), "told": []}))
+    for report in place.glob("checks/*/report.json"):
+        report.unlink(missing_ok=True)
+    (message,) = check_after_upgrade(place, monkeypatch, 30, lambda **run: cases.diagnosed(22, 2, **run))[1]
+    assert "(STALE_LOCK)" in message
+
+
+def test_the_sample_of_todays_formats_is_read_whole():
+    stored = json.loads((source.ROOT / "tests/fixtures/monitoring.json").read_text(encoding="utf-8"))
+    assert _alerts.parse_state(stored["told.json"]) == stored["told.json"]
+    assert stored["told.json"]["told"] and stored["told.json"]["unrecorded"]
+    assert _history.parse(stored["report.json"])["checks"] == stored["report.json"]["history"]["checks"]
 
 
 @pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)

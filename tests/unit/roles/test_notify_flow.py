@@ -45,9 +45,9 @@ def everything_in(folder):
 def test_the_first_look_sends_a_message_and_nothing_shows_its_address(cluster, server):
     status, output, _touched, report = cluster("plan", "-e", f"p2p_notify={server.address}", "-vvv")
     assert status == 0, output
-    assert [text.splitlines()[-1] for text in server.texts] == [
-        "state: 4 of 4 nodes connected, 3 of 3 voters up (can lose 1), leader hetzner-0"
-    ]
+    assert [
+        text.splitlines()[-2].endswith(" 3 of 3 voters up (can lose 1), leader hetzner-0.") for text in server.texts
+    ] == [True]
     assert (report / "plan.json").exists()
     assert "SECRET" not in output and "SECRET" not in everything_in(cluster.folder)
 
@@ -92,7 +92,7 @@ def test_settings_that_keep_looks_from_beginning_are_told(cluster, server):
     for _number in range(3):
         assert cluster("diagnose", "-e", f"p2p_notify={server.address} p2p_batch=0")[0] != 0
     (text,) = server.texts
-    assert text.startswith("The cluster check could not run, so the cluster is not monitored.\nnew: NO_LOOK")
+    assert text.splitlines()[0].endswith("so the cluster is not monitored. (NO_LOOK)")
 
 
 def test_a_broken_hosts_file_is_told_although_no_play_begins(tmp_path, server):
@@ -112,7 +112,7 @@ def test_a_broken_hosts_file_is_told_although_no_play_begins(tmp_path, server):
         assert done.returncode != 0 and "line 2" in done.stderr + done.stdout
         assert "SECRET" not in done.stderr + done.stdout
     (text,) = server.texts
-    assert text.startswith("The cluster check could not run, so the cluster is not monitored.\nnew: NO_LOOK")
+    assert text.splitlines()[0].endswith("so the cluster is not monitored. (NO_LOOK)")
     assert "SECRET" not in json.dumps(json.loads((tmp_path / "reports" / "told.json").read_text()))
 
 
@@ -146,7 +146,7 @@ def test_a_check_that_cannot_run_sends_one_alert(tmp_path, server, name, text, o
         RINGRIFT_SLACK_WEBHOOK=server.address,
     )
     assert done.returncode != 0 and "Traceback" not in done.stderr, done.stderr
-    assert [text.partition(",")[0] for text in server.texts] == ["The cluster check could not run"], done.stderr
+    assert ["The cluster check could not run" in text for text in server.texts] == [True], done.stderr
 
 
 def test_a_check_that_runs_sends_no_alert_at_its_exit(tmp_path, server):
@@ -170,4 +170,4 @@ def test_the_alert_is_sent_although_the_report_cannot_be_written(tmp_path, serve
     done = fake_nodes.Nodes(tmp_path, 5, dead=(4,)).run("playbook", "ringrift.p2p.diagnose", *options)
     assert "the report cannot be written" in done["output"]
     (text,) = server.texts
-    assert "new: UNREACHABLE" in text
+    assert "(UNREACHABLE." in text

@@ -12,7 +12,7 @@ from ....module_utils._cluster.stall_watch import STALL_SECONDS
 from ..._base import _text
 from ..._base._settings import Settings
 from ..._findings import _findings
-from ..._findings._findings import Finding
+from ..._findings._findings import Finding, ReportedStall
 from ..._observation import _presence
 from ..._observation._facts import Observations
 from .. import _mac_commands
@@ -33,6 +33,7 @@ class LostTime(t.NamedTuple):
 
     evidence: str
     is_severe: bool
+    stall: ReportedStall
 
 
 def with_delays(view: ClusterView) -> ClusterView:
@@ -51,10 +52,9 @@ def find(view: ClusterView) -> list[Finding]:
     leader, observations = view.checked_leader, view.observed.values()
     if not leader or view.is_managed(leader):
         return []
-    between = _between_checks(view.activity["leaders_delays"]) if _delay(view) else None
-    lost = list(
-        filter(None, (between, _logged_by_leader(view.leader_log, view.activity["check_times"], view.settings)))
-    )
+    check_times = view.activity["check_times"]
+    between = _between_checks(view.activity["leaders_delays"], check_times) if _delay(view) else None
+    lost = list(filter(None, (between, _logged_by_leader(leader, view.leader_log, check_times, view.settings))))
     evidence = [*_stalls.during_check(leader, observations, view.settings), *(time.evidence for time in lost)]
     lengths = [seconds for stalls in _stalls.measured_stalls(leader, observations) for seconds in stalls]
     stalled_for = _presence.stalled_for(leader, view.observed)
@@ -70,6 +70,11 @@ def find(view: ClusterView) -> list[Finding]:
     is_severe = max(lengths, default=0.0) >= _stalls.SEVERE_SECONDS or any(time.is_severe for time in lost)
     cause = _stalls.cause_for(is_severe, len(evidence) == 1 and _stalls.is_one_short_stall(leader, observations))
     finding = _findings.with_obstacle(_findings.make(cause, leader, evidence), "unmanaged_stalls")
+    decisive = [time.stall for time in lost if time.is_severe == is_severe]
+    if lengths and (max(lengths) >= _stalls.SEVERE_SECONDS) == is_severe:
+        decisive.insert(0, _stalls.ongoing(leader, lengths))
+    if decisive:
+        finding["stall"] = max(decisive, key=lambda stall: stall["began"] or float("inf"))
     # Lost time and gaps in the log look the same after sleep.
     may_have_slept = not lengths and _mac_commands.is_mac(leader, view.cluster)
     return [_findings.with_hint(finding, "mac_sleeps") if may_have_slept else finding]
@@ -101,32 +106,46 @@ def _with_delay(earlier: t.Sequence[LeadersDelay], delay: LeadersDelay | None) -
     return [*same_process[max(0, old_count - 1) :], delay]
 
 
-def _between_checks(delays: t.Sequence[LeadersDelay]) -> LostTime | None:
+def _between_checks(delays: t.Sequence[LeadersDelay], check_times: t.Sequence[float]) -> LostTime | None:
     """Return the time that the leader has lost lately, if that is much. `delays` is the result of `_with_delay`."""
     *earlier, delay = delays
+
+    def stall(lost: float, period: float) -> ReportedStall:
+        # A check that has run within the period may have reported the same stall.
+        began = delay["started_at"] + delay["uptime"] - period
+        is_news = all(checked_at <= began + _stalls.CHECK_SECONDS for checked_at in check_times[:-1])
+        return {"node": delay["leader"], "began": None if is_news else round(began), "seconds": round(lost)}
+
     losses = [
         _lost_time(
             delay["lost_seconds"] - other["lost_seconds"],
             delay["uptime"] - other["uptime"],
             "the last check" if other is earlier[-1] else "an earlier check",
+            stall,
         )
         for other in reversed(earlier)
     ]
     if not earlier or delay["uptime"] <= MEASURED_SECONDS:
         lost = delay["lost_seconds"] - _stalls.LOOPS_START_SECONDS
-        losses.append(_lost_time(lost, delay["uptime"], "it started", excused=SLOW_START_SECONDS))
+        losses.append(_lost_time(lost, delay["uptime"], "it started", stall, excused=SLOW_START_SECONDS))
     return max(filter(None, losses), key=lambda loss: loss.is_severe, default=None)
 
 
-def _lost_time(lost: float, period: float, since: str, excused: float = 0.0) -> LostTime | None:
+def _lost_time(
+    lost: float, period: float, since: str, stall: t.Callable[[float, float], ReportedStall], excused: float = 0.0
+) -> LostTime | None:
     if lost < max(MIN_LOST_SECONDS, MIN_LOST_SHARE * period):
         return None
     lost_text, period_text = _text.format_duration(lost), _text.format_duration(period)
     evidence = f"its background loops stood still for at least {lost_text} of the {period_text} since {since}"
-    return LostTime(evidence, lost - excused >= max(_stalls.SEVERE_SECONDS, SEVERE_LOST_SHARE * period))
+    return LostTime(
+        evidence, lost - excused >= max(_stalls.SEVERE_SECONDS, SEVERE_LOST_SHARE * period), stall(lost, period)
+    )
 
 
-def _logged_by_leader(log: LeaderLog, check_times: t.Sequence[float], settings: Settings) -> LostTime | None:
+def _logged_by_leader(
+    leader: str, log: LeaderLog, check_times: t.Sequence[float], settings: Settings
+) -> LostTime | None:
     """Return the stalls in the leader's log, if they are notable. `check_times` includes this check."""
     settled_at = log.started_at + _stalls.STARTUP_SECONDS
     stalls = [
@@ -140,4 +159,4 @@ def _logged_by_leader(log: LeaderLog, check_times: t.Sequence[float], settings: 
         return None
     lengths = [stall["seconds"] for stall in stalls]
     is_severe = max(lengths) >= _stalls.SEVERE_SECONDS or sum(lengths) >= _stalls.SEVERE_TOTAL_SECONDS
-    return LostTime(_stalls.describe(stalls, log.read_at)[0], is_severe)
+    return LostTime(_stalls.describe(stalls, log.read_at)[0], is_severe, _stalls.latest(leader, stalls))

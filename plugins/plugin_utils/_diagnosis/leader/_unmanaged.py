@@ -17,7 +17,7 @@ from ..._plan import _leader_succession
 from .. import _mac_commands
 from .._leader_log import LeaderLog
 from .._view import ClusterView
-from ..node import _tailscale
+from ..node import _stalls, _tailscale
 from ..work import _logs
 
 
@@ -95,6 +95,8 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
         commands["LEADER_DOWN.silent"] = _findings.on_nodes(_catalogue.PING, [name])
     finding = _findings.make(cause, None, evidence, {"leader": name, "failover": failover}, first=commands.get(cause))
     finding["dead_leader"] = name
+    if cause == "LEADER_DOWN.stalled":
+        finding["stall"] = _stalls.ongoing(name, [_presence.stalled_for(name, view.observed) or 0.0])
     can_start = cause in ("LEADER_DOWN.exited", "LEADER_DOWN.silent")
     return (
         _findings.with_hint(finding, "mac_restart", restart=_mac_commands.RESTART)

@@ -17,7 +17,7 @@ from ..._base import _text
 from ..._base._settings import Settings
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
-from ..._findings._findings import Finding
+from ..._findings._findings import Finding, ReportedStall
 from ..._observation import _facts
 from ..._observation._facts import Observations
 from .. import _commands
@@ -70,11 +70,27 @@ def find(node: NodeView) -> list[Finding]:
     if are_notable(blocked) or lost or current:
         is_severe = is_mostly_stalled or any(stall["seconds"] >= SEVERE_SECONDS for stall in blocked)
         cause = cause_for(is_severe, not blocked and is_one_short_stall(name, [observation]))
-        return [_findings.make(cause, name, [*current, *describe(blocked, observation["time"]), *lost], first=profile)]
+        finding = _findings.make(cause, name, [*current, *describe(blocked, observation["time"]), *lost], first=profile)
+        measured = [seconds for lengths in measured_stalls(name, [observation]) for seconds in lengths]
+        is_current = current and not is_severe
+        return [{**finding, "stall": ongoing(name, measured) if is_current else latest(name, blocked)}]
     if are_notable(stalls):
         cause = "LOOP_BLOCKED.long_overload" if is_mostly_stalled else "LOOP_BLOCKED.overloaded"
-        return [_findings.make(cause, name, describe(stalls, observation["time"]))]
+        return [{**_findings.make(cause, name, describe(stalls, observation["time"])), "stall": latest(name, stalls)}]
     return _busy_loop(name, observation)
+
+
+def ongoing(node: str, lengths: t.Iterable[float]) -> ReportedStall:
+    """Return the longest of the stalls that no earlier check can have reported."""
+    return {"node": node, "began": None, "seconds": round(max(lengths, default=0.0))}
+
+
+def latest(node: str, stalls: t.Sequence[Stall]) -> ReportedStall:
+    """Return the last of the recorded stalls that decide a finding's severity. A short one after them is no news."""
+    longest = max(stall["seconds"] for stall in stalls)
+    threshold = next((seconds for seconds in (SEVERE_SECONDS, LONG_SECONDS) if longest >= seconds), 0.0)
+    last = max((stall for stall in stalls if stall["seconds"] >= threshold), key=lambda stall: stall["time"])
+    return {"node": node, "began": round(last["time"] - last["seconds"]), "seconds": round(last["seconds"])}
 
 
 def cause_for(is_severe: bool, is_isolated: bool) -> Cause:

@@ -53,7 +53,7 @@ def register(inventory: str, extra_vars: t.Mapping[str, object], render: t.Calla
         return (os.path.abspath(os.path.expanduser(directory)), webhook_url) if webhook_url else None
 
     inventory = os.path.abspath(inventory)
-    _notify.alert_at_exit(destination)
+    _notify.alert_at_exit(destination, _command_line.terminal())
 
 
 def _read_from_group_vars(folder: str, name: str) -> object:

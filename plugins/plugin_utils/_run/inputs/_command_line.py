@@ -9,16 +9,31 @@ import contextlib
 import json
 import os
 import pathlib
+import platform
 import re
+import shlex
+import shutil
+import sys
 import typing as t
 
 import yaml
+from ansible import constants as C
 from ansible import context
 from ansible.parsing.splitter import parse_kv
 
 from ....module_utils._node import secrets
 from ..._report import _request
+from ..._report.chat._terminal import Terminal
 
+# These tell Ansible where its configuration, the collection and the cluster are. None of them holds a secret.
+LOCATING_VARIABLES = (
+    "ANSIBLE_CONFIG",
+    "ANSIBLE_COLLECTIONS_PATH",
+    "ANSIBLE_INVENTORY",
+    "ANSIBLE_INVENTORY_ENABLED",
+    "ANSIBLE_VAULT_PASSWORD_FILE",
+    "P2P_DISTRIBUTED_HOSTS",
+)
 _COLLECTION_PREFIX = "ringrift.p2p."
 _PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
 _REPEATED = re.compile(r"(p2p|orchestrator)_\w+|ansible_(user|port|python_interpreter|ssh_private_key_file)")
@@ -51,6 +66,32 @@ def playbook_folder() -> str | None:
 def respelled(text: str) -> str:
     """Return a text whose commands spell playbooks as the operator has."""
     return _request.respelled(text, playbook_folder())
+
+
+def inventory_options() -> str:
+    """Return this run's `-i` and `-e @FILE` options, for commands that the operator may copy.
+
+    Other options are omitted, because they may contain secrets.
+    """
+    inventories = context.CLIARGS.get("inventory") or ()
+    options = [] if list(inventories) == list(C.DEFAULT_HOST_LIST) else [("-i", str(value)) for value in inventories]
+    options += [("-e", value) for value in context.CLIARGS.get("extra_vars") or () if str(value).startswith("@")]
+    return shlex.join(word for pair in options for word in pair)
+
+
+def terminal() -> Terminal:
+    """Return what a new terminal needs to run a command as this run was started."""
+    # A run that another one has started has no program of its own.
+    candidates = (os.path.abspath(sys.argv[0]), sys.executable, shutil.which("ansible-playbook") or "")
+    folders = [os.path.dirname(path) for path in candidates]
+    return Terminal(
+        host=platform.node().removesuffix(".local"),
+        home=os.path.expanduser("~"),
+        folder=os.getcwd(),
+        programs=next((folder for folder in folders if os.path.isfile(f"{folder}/ansible-playbook")), ""),
+        environment={name: os.environ[name] for name in LOCATING_VARIABLES if os.environ.get(name)},
+        options=inventory_options(),
+    )
 
 
 def can_be_repeated() -> bool:

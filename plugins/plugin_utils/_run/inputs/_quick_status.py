@@ -16,9 +16,10 @@ from ..._diagnosis.node import _gpus, _vitals
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
 from ..._observation import _failure_detector, _status
-from ..._report import _headline, _history, _last_day, _report, _screen, _verdict
+from ..._report import _headline, _history, _report, _screen, _verdict
 from ..._report._run_types import RunSetup
 from ..._report._types import ClusterSnapshot
+from ..._report.record import _last_day
 from . import _inputs, _probe_plan
 
 ALL_CONNECTED = "All nodes are connected. Only `diagnose` checks whether they work."

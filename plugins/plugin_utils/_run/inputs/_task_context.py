@@ -10,10 +10,8 @@ import contextlib
 import functools
 import hashlib
 import pathlib
-import shlex
 import typing as t
 
-from ansible import constants as C
 from ansible import context
 from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.plugins.action import ActionBase
@@ -257,8 +255,9 @@ def notify_failure(action: ActionBase, task_vars: Variables) -> None:
         if url:
             report_settings = _role_options.default_settings()
             report_settings["p2p_reports_directory"] = action._templar.template(task_vars["p2p_reports_directory"])
-            reason = "The settings or the hosts file have an error. Run the command below to see it."
-            _notify.notify(_report_files.directory_of(report_settings), url, _alerts.failed_check(reason))
+            reason = "The settings or the hosts file have an error."
+            directory = _report_files.directory_of(report_settings)
+            _notify.notify(directory, url, _alerts.failed_check(reason), _command_line.terminal())
 
 
 def _raw_options(options: t.Iterable[str], variables: Variables) -> dict[str, t.Any]:
@@ -326,17 +325,6 @@ def hosts_file_path(action: ActionBase, task_vars: Variables) -> str:
             "inventory/p2p.yml, or set it to the path of the cluster's distributed_hosts.yaml."
         )
     return str(_settings.to_builtin(path))
-
-
-def inventory_options() -> str:
-    """Return this run's `-i` and `-e @FILE` options, for commands that the operator may copy.
-
-    Other options are omitted, because they may contain secrets.
-    """
-    inventories = context.CLIARGS.get("inventory") or ()
-    options = [] if list(inventories) == list(C.DEFAULT_HOST_LIST) else [("-i", str(value)) for value in inventories]
-    options += [("-e", value) for value in context.CLIARGS.get("extra_vars") or () if str(value).startswith("@")]
-    return shlex.join(word for pair in options for word in pair)
 
 
 def tag_options(task_vars: Variables) -> list[str]:

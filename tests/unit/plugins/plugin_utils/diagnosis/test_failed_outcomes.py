@@ -162,4 +162,4 @@ def test_a_stored_failure_of_an_unknown_kind_is_dropped(cluster):
 @pytest.mark.parametrize(("second", "is_resolved"), [("NO_WORK.cut_off", False), ("NO_WORK.hung_job", True)])
 def test_another_explanation_of_the_same_failure_resolves_no_alert(second, is_resolved):
     lines, _state = test_by_cause.two_checks(test_by_cause.report(second), test_by_cause.with_open(*NOT_ACCEPTED))
-    assert any(line.startswith(("resolved:", "changed:")) for line in lines) is is_resolved
+    assert any(line.startswith(("🟢", "🟡")) for line in lines) is is_resolved

@@ -1,169 +1,194 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which notifications are sent while a cluster is checked repeatedly."""
+"""When alerts open and close while a cluster is checked repeatedly."""
 
 from __future__ import annotations
 
-import json
-
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _report, _resolution
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import RETIRED_CAUSES
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _resolution
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report import scheduled_checks
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report.scheduled_checks import (
+    LEADER,
+    NODES,
+    VOTER,
+    A,
+    B,
+    Checks,
+    down,
+    finding,
+    report,
+)
 
-START, HALF_AN_HOUR = 1769310000.0, 1800.0
-A, B, VOTER = "nebius-node-8", "vast-node-10", "hetzner-node-0"
-# This is how the first release with notifications stores it.
-STORED = """{
- "at": 1769310000.0, "channel": "3f2a", "format": 1, "looks": [["SERVICE_DOWN nebius-node-8"], []],
- "quiet": ["20260125T030000.000000Z"], "told": ["SERVICE_DOWN nebius-node-8"]
-}"""
-
-
-def finding(code, node, **more):
-    return any_finding(code, node, ["x"], **more)
-
-
-def down(*names):
-    return [finding("SERVICE_DOWN", name) for name in names]
-
-
-def report(findings=(), alive=5, lost=(), muted=(), **run):
-    """Return the report of a check. `lost` lists the nodes that SSH does not reach."""
-    findings = [*findings, *(finding("UNREACHABLE", name) for name in lost)]
-    out = [item["node"] for item in findings if item["code"] in ("SERVICE_DOWN", "UNREACHABLE")]
-    found = cases.diagnosis(12, [name for name in cases.names(12) if name in out], findings, alive=alive)
-    seen = {name: partial.observation() for name in cases.names(12) if name not in lost}
-    told = {**cases.RUN, "diagnose_only": True, **run}
-    made = _report.build(found, None, {}, told, cluster=cases.cluster(12), observations=seen)
-    return _report.with_history(made, None, muted)
-
-
-class Looks:
-    """Checks every half hour. Each call is one check, and returns the delivered message without its counts."""
-
-    def __init__(self):
-        self.memory, self.now, self.arrives = _alerts.parse_state(None), START, True
-
-    def __call__(self, *findings, **more):
-        return self.see(lambda told: _alerts.check_result(report(findings, **more), told))
-
-    def see(self, look):
-        decision = _alerts.decide(look(_alerts.known_problems(self.memory)), self.memory, self.now)
-        # The state is stored between checks.
-        self.memory = _alerts.parse_state(
-            json.loads(json.dumps(decision.if_delivered if self.arrives else decision.if_lost))
-        )
-        self.now += HALF_AN_HOUR
-        lines = decision.text.splitlines() if decision.text and self.arrives else []
-        return [line for line in lines if not line.startswith("state: ")] or None
+pytestmark = pytest.mark.usefixtures("utc")
 
 
 @pytest.fixture
-def look():
-    """Return the checks of a cluster that was healthy in the first one."""
-    looks = Looks()
-    assert looks()[0] == "The cluster is healthy."
-    return looks
+def check():
+    return scheduled_checks.greeted()
 
 
 def test_the_first_check_reports_the_current_state():
-    first = Looks()(*down(A))
-    assert first == [
-        "1 of 12 nodes is disconnected.",
-        f"new: SERVICE_DOWN {A}: The orchestrator is not running",
-        "The command below only previews the repair. To repair, run it without --check.",
-        "next: ansible-playbook ringrift.p2p.stabilize --check --diff",
-    ]
-
-
-def test_a_node_that_stops_starts_and_stops_again_causes_three_messages(look):
-    states = [True, True, True, False, False, False, True, True, False]
-    messages = [look(*(down(A) if stopped else ())) for stopped in states]
-    assert [message and message[1].partition(" ")[0] for message in messages] == [
-        *(None, "new:", None),
-        *(None, "resolved:", None),
-        *(None, "new:", None),
-    ]
-
-
-def test_one_slow_response_causes_no_alert(look):
-    assert [look(*down(A)), look(), look(), look()] == [None] * 4
-
-
-def test_a_node_that_is_down_at_every_other_check_causes_one_alert(look):
-    messages = [look(*(down(A) if number % 2 else ())) for number in range(1, 20)]
-    assert len([message for message in messages if message]) == 1
-
-
-def test_equal_problems_of_many_nodes_are_one_line(look):
-    names = cases.names(12)[5:]
-    look(*down(*names))
-    (line,) = [line for line in look(*down(*names)) if line.startswith("new")]
-    assert line == "new: SERVICE_DOWN hetzner-node-6, lambda-node-7 and 5 more: The orchestrator is not running"
-
-
-def test_only_severe_findings_that_are_not_muted_cause_alerts(look):
-    mute = {"code": "SERVICE_DOWN", "node": A, "until": "2027-01-01", "reason": "the rack moves"}
-    for _number in range(3):
-        assert look(*down(A), finding("CLOCK_SKEW", B), muted=[mute]) is None
-
-
-def test_a_muted_problem_or_one_in_maintenance_is_not_reported_as_resolved(look):
-    look(*down(A, B))
-    assert look(*down(A, B))
-    mute = {"code": "SERVICE_DOWN", "node": A, "until": "2027-01-01", "reason": "the rack moves"}
-    for _number in range(3):
-        assert look(*down(A), finding("MAINTENANCE", B), muted=[mute]) is None
-
-
-def test_a_lost_quorum_is_reported_at_once(look):
-    voters = cases.names(3)
-    risk = finding("QUORUM_AT_RISK", None)
-    message = look(*down(*voters), risk, alive=2)
-    assert message[0].startswith("Quorum is lost") and message[1].startswith("new: NO_MAJORITY")
-    # Of the nodes, only the leader is reported at once.
-    assert [line.split(":")[1] for line in message if "SERVICE_DOWN" in line] == [f" SERVICE_DOWN {VOTER}"]
+    assert Checks()(*down(A)).startswith(f"🔴 {A}, since 03:00: The orchestrator is not running.")
 
 
 @pytest.mark.parametrize(
-    ("node", "connected", "alerts"), [(VOTER, False, True), (VOTER, True, False), (A, False, False)]
+    ("found", "sent"),
+    [
+        ("x....", "....."),
+        ("xxx...xx..", ".!..+..!.+"),
+        ("x..x..x..x..x..x..", ".................."),
+        # Earlier episodes neither delay an alert nor its end.
+        ("x...x...x........xxxx..", "..................!...+"),
+        ("x.x.x.xxxxxxxx..", ".......!.......+"),
+        # One good check ends nothing.
+        ("xx.xx..", ".!....+"),
+        # Half of the last twelve.
+        ("x.x.x.x.x.x.x.x.x.x...", "..........!.........+."),
+        # A problem that keeps returning ends up with one open alert.
+        ("xx..xx..xx..xx..xx..xx", ".!.+.!.+.!............"),
+    ],
 )
-def test_a_leader_whose_machine_is_off_is_reported_at_once(look, node, connected, alerts):
-    seen = report([finding("UNREACHABLE", node)])
-    seen["after"]["nodes"][node]["connected"] = connected
-    assert bool(look.see(lambda told: _alerts.check_result(seen, told))) == alerts
+def test_duration_decides(check, found, sent):
+    assert check.play(found, *down(A)) == sent
 
 
-def test_voters_that_only_the_controller_cannot_reach_are_not_a_lost_quorum(look):
-    # The others still see their heartbeats.
-    seen = report([finding("QUORUM_UNKNOWN", None)], alive=2, lost=cases.names(3))
-    seen["after"]["quorum"]["status"] = "unknown"
-    for name in cases.names(3):
-        seen["after"]["nodes"][name]["connected"] = True
-    assert look.see(lambda told: _alerts.check_result(seen, told)) is None
+@pytest.mark.parametrize(("node", "sent"), [(A, "...!"), (VOTER, "..!."), (LEADER, "..!.")])
+@pytest.mark.parametrize("others", [(), ("SEEDS_OVERLAY_ONLY",), ("NAT_WITHOUT_RELAY",)])
+def test_missing_heartbeats_of_a_worker_must_last_three_checks(check, node, sent, others):
+    assert check.play(".xxx", *(finding(code, node) for code in ("NOT_CONNECTED", *others))) == sent
 
 
-def test_an_offline_controller_blames_no_node_and_resolves_nothing(look):
-    look(*down(A))
-    assert look(*down(A))
-    offline = finding("CONTROLLER_OFFLINE", None)
-    assert look(offline, alive=0) is None
-    message = look(offline, alive=0)
-    assert "Cannot reach any of the 12 nodes" in message[0] and "network" in message[1]
-    assert look(*down(A)) is None
-    assert look(*down(A))[1:-2] == ["resolved: NO_NODE"]
+def test_another_problem_of_a_silent_worker_needs_only_two_checks(check):
+    assert check.play("xx", finding("NOT_CONNECTED", A), finding("GPU_UNUSABLE.failed", A)) == ".!"
 
 
-def test_an_unreachable_node_keeps_its_other_problems(look):
-    look(*down(A))
-    assert look(*down(A))
-    look(lost=[A])
-    assert [line.partition(":")[0] for line in look(lost=[A])[1:]] == ["new", "next"]
-    assert look() is None
-    assert look()[1:] == [f"resolved: SERVICE_DOWN {A}", f"resolved: UNREACHABLE.silent {A}"]
+@pytest.mark.parametrize(
+    ("first", "second", "alerts"),
+    [
+        ("UNREACHABLE.silent", "SERVICE_DOWN", True),
+        ("SERVICE_DOWN", "RESTART_LOOP.crashing", True),
+        ("GPU_UNUSABLE.failed", "GPU_UNUSABLE.no_driver", True),
+        ("UNREACHABLE.connected", "SERVICE_DOWN", False),
+        ("DISK_LOW.almost_full", "DISK_LOW.full", False),
+        ("PROBE_FAILED.no_result", "GPU_UNKNOWN.driver", False),
+    ],
+)
+def test_a_problem_lasts_although_its_cause_changes(check, first, second, alerts):
+    check(finding(first, A))
+    assert (second in check(finding(second, A))) is alerts
+
+
+@pytest.mark.parametrize(
+    ("cause", "node", "at_once"),
+    [
+        ("LEADER_DOWN.exited", None, True),
+        ("SERVICE_DOWN", LEADER, True),
+        ("LEADER_DOWN.stalled", None, False),
+        ("LEADER_DOWN.not_reached", None, False),
+        ("LEADER_DOWN.silent", None, False),
+        ("SERVICE_HUNG", LEADER, False),
+        ("UNREACHABLE.silent", LEADER, False),
+        ("SERVICE_DOWN", VOTER, False),
+    ],
+)
+def test_only_a_leader_that_is_proven_dead_alerts_at_once(check, cause, node, at_once):
+    assert check.play("xx", finding(cause, node)) == ("!." if at_once else ".!")
+
+
+def without_leader(diagnosis):
+    diagnosis["state"].update(leader=None, leader_agreed=False)
+
+
+def test_a_dead_leader_that_the_voters_no_longer_name_alerts_at_once(check):
+    assert check(*down(LEADER), change=without_leader)
+
+
+def test_a_node_that_is_down_during_a_stall_of_the_leader_is_not_taken_for_the_leader(check):
+    assert not check(*down(A), finding("LEADER_DOWN.stalled", dead_leader="mac"), change=without_leader)
+
+
+def test_a_lost_quorum_alerts_at_once(check):
+    text = check(*down(*NODES[1:4]), finding("QUORUM_AT_RISK"), alive=2)
+    assert text.startswith("🔴 Since 03:30: Quorum is lost. (NO_MAJORITY)")
+    assert text.count("🔴") == 1
+
+
+def test_voters_that_only_the_controller_cannot_reach_are_not_a_lost_quorum(check):
+    def still_connected(diagnosis):
+        diagnosis["quorum_status"] = "unknown"
+
+    assert not check(finding("QUORUM_UNKNOWN"), alive=2, lost=NODES[1:4], change=still_connected)
+
+
+def stall(began, cause="LOOP_BLOCKED.long_stalls"):
+    return finding(cause, LEADER, stall={"node": LEADER, "began": began, "seconds": 240})
+
+
+def test_a_stall_that_stays_in_the_log_counts_once(check):
+    logged = stall(check.now - 600)
+    assert check.play("x" * 14, logged) == "." * 14
+
+
+def test_a_stall_that_a_check_sees_and_the_next_finds_in_the_log_counts_once(check):
+    began = check.now + 20
+    assert [check(stall(None)), check(stall(began)), check(stall(began))] == [""] * 3
+
+
+def test_a_new_stall_before_each_check_alerts(check):
+    assert [bool(check(stall(check.now - 600))) for _check in range(3)] == [False, True, False]
+
+
+def test_only_severe_findings_that_are_not_muted_cause_alerts(check):
+    mute = {"code": "SERVICE_DOWN", "node": A, "until": "2027-01-01", "reason": "the rack moves"}
+    assert [check(*down(A), finding("CLOCK_SKEW", B), muted=[mute]) for _check in range(3)] == [""] * 3
+
+
+def test_a_muted_problem_or_one_in_maintenance_is_not_reported_as_resolved(check):
+    assert check.play("xx", *down(A, B)) == ".!"
+    mute = {"code": "SERVICE_DOWN", "node": A, "until": "2027-01-01", "reason": "the rack moves"}
+    assert [check(*down(A), finding("MAINTENANCE", B), muted=[mute]) for _check in range(3)] == [""] * 3
+    assert check.state["told"] == []
+
+
+def test_the_expiry_of_a_past_event_is_no_news(check):
+    assert check.play("xxx...", finding("TRAINING_KILLED.at_start", A)) == ".!...."
+    assert check.state["told"] == []
+
+
+@pytest.mark.parametrize("name", [*RETIRED_CAUSES, *(cause.partition(".")[0] for cause in RETIRED_CAUSES)])
+@pytest.mark.parametrize("node", ["", f" {A}"])
+def test_an_alert_with_a_retired_cause_closes_silently(check, name, node):
+    check.state["told"] = [name + node]
+    assert [check(), check(), check()] == [""] * 3
+    assert check.state["told"] == []
+
+
+def test_an_offline_controller_blames_no_node_and_resolves_nothing(check):
+    assert check.play("xx", *down(A)) == ".!"
+    offline = finding("CONTROLLER_OFFLINE")
+    assert not check(offline, alive=0)
+    text = check(offline, alive=0)
+    assert "Cannot reach any of the 12 nodes" in text and "network" in text and A not in text
+    assert not check(*down(A))
+    assert check(*down(A)).splitlines()[0] == "🟢 The check reaches the nodes again, after 1 h. (resolved: NO_NODE)"
+    assert check.state["told"] == [f"SERVICE_DOWN {A}"]
+
+
+def test_an_unreachable_node_keeps_its_other_problems_until_both_end(check):
+    assert check.play("xx", *down(A)) == ".!"
+    assert ["UNREACHABLE" in check(lost=[A]) for _check in range(2)] == [False, True]
+    assert not check()
+    assert check().startswith(f"🟢 {A} is connected again, after 2 h. (resolved: SERVICE_DOWN, UNREACHABLE.silent)")
+
+
+def test_a_cause_and_its_outage_end_in_one_message(check):
+    assert check.play("xx", *down(A), finding("STALE_LOCK", A)) == ".!"
+    messages = [check(), check(finding("NOT_CONNECTED", A)), check(), check()]
+    assert [text.partition(" (")[2].partition(")")[0] for text in messages if text] == [
+        "resolved: SERVICE_DOWN, STALE_LOCK"
+    ]
 
 
 @pytest.mark.parametrize("code", ["DESCRIPTORS_LOW", "NAT_WITHOUT_RELAY", "PORT_CLOSED"])
@@ -179,90 +204,70 @@ def test_a_service_that_was_down_is_only_resolved_once_its_node_is_connected():
     assert not _resolution.is_resolved(f"SERVICE_DOWN {A}", checked)
 
 
-def test_a_failing_check_causes_an_alert_the_second_time(look):
-    def fail(_told):
-        return _alerts.failed_check("the hosts file can't be used")
+def test_a_failing_check_causes_an_alert_the_second_time(check):
+    def fail():
+        return check.decide(_alerts.failed_check("The hosts file has an error."))
 
-    assert look.see(fail) is None and look() is None and look() is None
-    assert look.see(fail) is None
-    assert look.see(fail)[:2] == [
-        "The cluster check could not run, so the cluster is not monitored.",
-        "new: NO_LOOK: the hosts file can't be used",
+    assert [fail(), check(), check(), fail()] == [""] * 4
+    assert fail().startswith("🔴 Since 05:00: The cluster check could not run, so the cluster is not monitored.")
+    assert [fail(), check()] == [""] * 2
+    assert check().startswith("🟢 The cluster check runs again, after 1 h 29 min. (resolved: NO_LOOK)")
+
+
+def test_a_failed_check_between_two_others_does_not_delay_an_alert(check):
+    assert [check(*down(A)), check.decide(_alerts.failed_check(""))] == [""] * 2
+    assert "SERVICE_DOWN" in check(*down(A))
+
+
+def test_checks_count_although_their_reports_cannot_be_written(check):
+    check.is_report_written = False
+    assert check.play("x.xxx..", *down(A)) == "...!..+"
+
+
+def test_the_alerts_keep_only_the_check_that_no_report_has_recorded_yet(check):
+    check.play("x.xxx..", *down(A))
+    assert len(check.state["unrecorded"]) == 1
+
+
+def test_only_delivered_alerts_count_as_sent(check):
+    check.arrives = False
+    check.play("xxx", *down(A))
+    check.arrives = True
+    assert check(*down(A)).startswith(f"🔴 {A}, since 03:30")
+    assert not check(*down(A))
+
+
+def test_an_alert_that_was_never_delivered_is_mentioned_when_the_channel_works_again(check):
+    check.arrives = False
+    check.play("xx", *down(A))
+    check.arrives = True
+    assert check().splitlines()[:2] == [
+        f"🟡 Not delivered earlier, since 03:30: SERVICE_DOWN on {A}.",
+        f"🟢 {A} is connected again, after 1 h. (resolved: SERVICE_DOWN)",
     ]
-    assert look.see(fail) is None and look() is None
-    assert look()[1] == "resolved: NO_LOOK"
+    assert [check(), check()] == [""] * 2
 
 
-def test_only_delivered_alerts_count_as_sent(look):
-    look.arrives = False
-    for _number in range(3):
-        assert look(*down(A)) is None
-    look.arrives = True
-    assert look(*down(A))[1].startswith(f"new: SERVICE_DOWN {A}")
-    assert look(*down(A)) is None
+def test_there_is_one_message_each_day_even_if_nothing_changes(check):
+    assert [number for number in range(1, 49) if check()] == [48]
+    check.play("xx", *down(A))
+    messages = {number: text for number in range(3, 50) if (text := check(*down(A)))}
+    # Alerts in between don't postpone the daily message.
+    assert list(messages) == [48]
+    assert f"Still open, since Mon 03:30: SERVICE_DOWN on {A}." in messages[48]
 
 
-def test_an_alert_that_was_never_delivered_is_mentioned_when_the_channel_works_again(look):
-    look.arrives = False
-    assert look(*down(A)) is None and look(*down(A)) is None
-    look.arrives = True
-    assert [look(), look(), look()] == [
-        ["The cluster is healthy.", f"not delivered earlier: SERVICE_DOWN {A}"],
-        None,
-        None,
-    ]
+def test_a_wrong_clock_does_not_suppress_messages_forever(check):
+    check.now += 10 * 365 * 86400
+    assert check()
+    check.now -= 10 * 365 * 86400
+    assert check()
 
 
-def test_there_is_one_message_each_day_even_if_nothing_changes(look):
-    well = [look() for _number in range(96)]
-    assert [number for number, message in enumerate(well, 1) if message] == [48, 96]
-    assert well[47][1:] == ["No alert is open."]
-    look(*down(A))
-    look(*down(A))
-    sick = [look(*down(A)) for _number in range(48)]
-    # Alerts in between don't postpone the summary of the day.
-    assert [number for number, message in enumerate(sick, 3) if message] == [48]
-    assert sick[45][1] == f"still open: SERVICE_DOWN {A}: The orchestrator is not running"
-
-
-def test_a_wrong_clock_does_not_suppress_messages_forever(look):
-    look.now += 10 * 365 * 86400
-    assert look()
-    look.now -= 10 * 365 * 86400
-    assert look()
-
-
-def test_a_run_that_has_repaired_the_cluster_notifies_at_once(look):
-    look(*down(A, B))
-    assert look(*down(A, B))
-
-    def repaired(told):
-        return _alerts.check_result({**report(down(B, VOTER)), "verified": True}, told)
-
-    assert [line.partition(": ")[::2] for line in look.see(repaired)[1:3]] == [
-        ("new", f"SERVICE_DOWN {VOTER}: The orchestrator is not running"),
-        ("resolved", f"SERVICE_DOWN {A}"),
-    ]
-
-
-def test_a_message_is_never_long(look):
-    codes = ["SERVICE_DOWN", "STALE_LOCK", "RIVAL_MANAGER", "RESTART_LOOP", "NOT_CONNECTED", "IMPORTS_BROKEN"]
-    many = [finding(code, f"{code}{number}" * 9, summary="w" * 999) for code in codes for number in range(9)]
-    look(*many)
-    assert len("\n".join(look(*many))) < 2000
-
-
-def test_the_name_of_a_leader_cannot_mention_anyone_in_the_chat(look):
-    seen = report(down(A))
-    seen["after"]["leader"] = "@everyone"
-    text = _alerts.decide(_alerts.check_result(seen, []), _alerts.parse_state(None), START).text
-    assert "everyone" in text and "@" not in text
-
-
-def test_the_alert_state_of_an_earlier_release_is_read():
-    memory = _alerts.parse_state(json.loads(STORED))
-    assert {**memory, "format": 1, "quiet": ["20260125T030000.000000Z"]} == json.loads(STORED)
-    assert _alerts.decide(_alerts.check_result(report(down(A)), memory["told"]), memory, START + 60).text is None
+def test_a_repair_announces_its_result_at_once(check):
+    assert check.play("xx", *down(A, B)) == ".!"
+    text = check(*down(B, VOTER), verified=True)
+    assert text.startswith(f"🔴 {VOTER}") and f"🟢 {A} is connected again" in text
 
 
 @pytest.mark.parametrize(
@@ -271,17 +276,19 @@ def test_the_alert_state_of_an_earlier_release_is_read():
         None,
         [],
         "x",
-        {"format": 3},
+        {"format": 4},
         {"at": "x"},
         {"told": {}},
         {"told": [1]},
-        {"looks": None},
-        {"looks": [None]},
-        {"severities": 0},
+        {"since": {"a": "b"}},
+        {"unrecorded": [None]},
         {"channel": None},
+        {"format": 2, "looks": [None]},
+        {"format": 1},
     ],
 )
-def test_a_damaged_alert_state_is_not_an_error(change):
-    data = {**json.loads(STORED), **change} if isinstance(change, dict) else change
-    memory = _alerts.parse_state(data)
-    assert memory["told"] == [] and _alerts.decide(_alerts.check_result(report(), []), memory, START).text
+def test_a_damaged_alert_state_is_not_an_error(check, change):
+    check.play("xx", *down(A))
+    check.state = _alerts.parse_state({**check.state, **change} if isinstance(change, dict) else change)
+    assert check.state["told"] == []
+    assert check()

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 
 import pytest
@@ -25,11 +24,6 @@ SEVERE_CAUSES = [cause for cause, entry in CAUSES.items() if entry.severity in S
 FULL, STALLED, EXITED = "DISK_LOW.full", "LEADER_DOWN.stalled", "LEADER_DOWN.exited"
 FILLING = next(cause for cause in causes_of("DISK_LOW") if CAUSES[cause].severity not in SEVERE)
 MUTE = {"node": NODE, "until": "2027-01-01", "reason": "known"}
-FORMAT_2 = """{
- "appeared": {}, "at": 1769310000.0, "channel": "3f2a", "format": 2, "looks": [["DISK_LOW.full lambda-node-1"]],
- "severities": {"DISK_LOW.full lambda-node-1": "medium"}, "summarized": 1769310000.0,
- "told": ["DISK_LOW.full lambda-node-1"], "undelivered": [], "witnesses": {}
-}"""
 
 
 def report(*causes, muted=(), earlier=None):
@@ -45,7 +39,7 @@ def two_checks(made, state):
         decision = _alerts.decide(check, state, NOW)
         state = decision.if_delivered
         lines += (decision.text or "").splitlines()
-    return [line for line in lines if line.startswith(("new:", "worse:", "resolved:", "changed:"))], state
+    return [line for line in lines if line.startswith(("🔴", "🟡", "🟢", "Also new"))], state
 
 
 def with_open(*causes):
@@ -75,28 +69,24 @@ def test_a_second_cause_with_the_same_code_alerts_and_so_does_an_outage():
         assert_second_alerts(first, ["SERVICE_DOWN", *set(causes_of(code_of(first))).intersection(SEVERE_CAUSES)])
 
 
-def test_a_higher_severity_alerts_once():
-    lines, state = two_checks(report(FULL), _alerts.parse_state(json.loads(FORMAT_2)))
-    assert [line.split(": ")[:2] for line in lines] == [["worse", f"{FULL} {NODE}"]]
-    assert two_checks(report(FULL), _alerts.parse_state(json.loads(json.dumps(state))))[0] == []
-
-
 def test_the_chat_and_the_page_lead_with_the_cause():
     made = report("SERVICE_DOWN", "STALE_LOCK")
     (line,) = two_checks(made, with_open())[0]
-    assert line.startswith(f"new: STALE_LOCK {NODE}")
+    assert line.endswith("(STALE_LOCK)")
     page = _page.as_html(made)
     assert page.index("STALE_LOCK") < page.index("what follows from these causes") < page.index("SERVICE_DOWN")
 
 
 def test_a_cause_that_gives_way_to_a_minor_one_is_not_called_resolved_and_can_alert_again():
     lines, state = two_checks(report(FILLING), with_open(FULL))
-    assert lines == [f"changed: {FULL} {NODE}: {FILLING} remains"]
-    assert two_checks(report(FULL), state)[0][0].startswith(f"new: {FULL}")
+    assert lines == [f"🟡 {FULL} on {NODE} has ended, but {FILLING} remains."]
+    assert two_checks(report(FULL), state)[0][0].endswith(f"({FULL})")
 
 
 def test_a_lasting_minor_finding_does_not_keep_the_alert_of_an_outage_open():
-    assert two_checks(report("SERVICE_SLOW.late"), with_open("SERVICE_DOWN"))[0] == [f"resolved: SERVICE_DOWN {NODE}"]
+    assert two_checks(report("SERVICE_SLOW.late"), with_open("SERVICE_DOWN"))[0] == [
+        f"🟢 {NODE} is connected again. (resolved: SERVICE_DOWN)"
+    ]
 
 
 def test_every_new_cause_is_named_in_a_crowded_message():
@@ -114,14 +104,14 @@ def test_no_alert_of_an_earlier_release_repeats_or_resolves_while_its_code_is_fo
 
 
 def test_an_alert_of_an_earlier_release_resolves_when_its_code_is_gone():
-    assert two_checks(report(), stored_by_code(f"DISK_LOW {NODE}"))[0] == [f"resolved: DISK_LOW {NODE}"]
+    assert two_checks(report(), stored_by_code(f"DISK_LOW {NODE}"))[0] == [f"🟢 Over on {NODE}. (resolved: DISK_LOW)"]
 
 
 @pytest.mark.parametrize("was_found", [False, True])
 def test_an_alert_of_an_earlier_release_does_not_hide_a_later_cause(was_found):
     state = stored_by_code(f"LEADER_DOWN {NODE}", was_found)
     state = two_checks(report(STALLED), state)[1] if was_found else state
-    assert two_checks(report(EXITED), state)[0][0].startswith(f"new: {EXITED}")
+    assert two_checks(report(EXITED), state)[0][0].endswith(f"({EXITED})")
 
 
 def earlier_release(**record):

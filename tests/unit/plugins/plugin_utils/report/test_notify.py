@@ -100,7 +100,7 @@ def test_a_problem_is_sent_at_once_if_the_alerts_cannot_be_stored(controller, mo
 
     monkeypatch.setattr(_notify.files, "write", full)
     assert controller.look(cases.diagnosed)[1].startswith("sent; cannot store")
-    assert "new: STALE_LOCK" in controller.server.texts[-1]
+    assert "(STALE_LOCK)" in controller.server.texts[-1]
     assert "No space left" in controller.server.texts[-1]
 
 

@@ -151,7 +151,7 @@ def test_a_check_that_reaches_no_node_says_so_with_the_cause(probe, cause):
     verdict = next(line for line in lines if line.startswith("Cannot reach any of the 5 nodes: "))
     assert cause in verdict
     assert " quorum_status=unknown unknown_nodes=5 " in lines[-1]
-    assert Channel()(report).startswith(f"{verdict}\nnew: NO_NODE: ")
+    assert Channel()(report).splitlines()[0].endswith(f"{verdict} (NO_NODE)")
 
 
 def test_a_report_without_an_evaluation_resolves_nothing_and_claims_nothing():
@@ -236,7 +236,9 @@ def with_problems(problems, failures=()):
 @given(st.lists(st.tuples(st.sets(st.sampled_from(list(PROBLEMS)), max_size=2), failed_probes, scopes), max_size=5))
 def test_no_alert_resolves_while_its_problem_exists(checks):
     channel, existing = Channel(), set(PROBLEMS) - {"NO_MAJORITY"}
-    channel(check(with_problems(existing)))
+    # One message has no room for all of them.
+    for _check in range(2):
+        channel(check(with_problems(existing)))
     assert existing <= channel.open
     for toggled, failures, scope in checks:
         existing ^= toggled
@@ -245,11 +247,8 @@ def test_no_alert_resolves_while_its_problem_exists(checks):
         channel(check(with_problems(existing, failures), scope, verified=True))
         still_exist = existing | ({"QUORUM_AT_RISK.no_spare"} if "NO_MAJORITY" in existing else set())
         assert not (before - channel.open) & still_exist
-    # Everything resolves once the cluster is healthy and fully checked. A problem that keeps returning takes longer.
-    if any(len(times) >= _alerts.RETURNS for times in channel.memory.get("appeared", {}).values()):
-        channel.now += _alerts.CALM_SECONDS
-    channel(check(cluster()))
-    channel(check(cluster()))
+    # Everything resolves once the cluster is healthy and fully checked.
+    channel(check(cluster(), verified=True))
     assert channel.open == set()
 
 
@@ -269,9 +268,9 @@ def test_no_alert_resolves_while_its_problem_exists(checks):
 )
 def test_an_alert_stays_open_if_its_problem_was_not_checked(problem, failures, scope):
     channel = Channel()
-    assert f"new: {problem}" in channel(check(with_problems([problem])))
+    assert f"({problem.split()[0]})" in channel(check(with_problems([problem])))
     for _check in range(3):
-        assert f"resolved: {problem}" not in channel(check(with_problems([], failures), scope))
+        assert f"resolved: {problem.split()[0]}" not in channel(check(with_problems([], failures), scope))
     assert problem in channel.open
 
 

@@ -12,7 +12,8 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CATALOGUE, CAUSES
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _last_day, _report, _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _last_day
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _quick_status
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
@@ -180,7 +181,7 @@ def test_the_last_day_has_each_outage_and_a_week_is_kept(monkeypatch):
 def test_an_outage_has_its_cause_and_restarts_have_a_time(monkeypatch):
     (first,) = checks([()], monkeypatch)
     later = report([any_finding("SERVICE_DOWN", A), any_finding("STALE_LOCK", A)], [A], started=first["run"]["started"])
-    vitals = {"restarts": 2, "last_restart": 3600.0, "stopped": True}
+    vitals = {"running": False, "jobs": {}, "restarts": 2, "last_restart": 3600.0, "stopped": True}
     later["before"]["nodes"][A]["vitals"] = later["after"]["nodes"][A]["vitals"] = vitals
     assert _last_day.of_report(_report.with_history(later, json.loads(json.dumps(first))))[1:] == [
         f"00:00 to now: {A} down (STALE_LOCK, stopped by a person or a script)",
@@ -191,7 +192,7 @@ def test_an_outage_has_its_cause_and_restarts_have_a_time(monkeypatch):
 def test_the_history_does_not_present_an_unknown_state_as_an_outage(monkeypatch):
     (first,) = checks([()], monkeypatch)
     later = report([], [A], started=first["run"]["started"])
-    later["before"].update(unknown=[A], leader_agreed=False)
+    later["after"].update(unknown=[A], leader_agreed=False)
     assert _last_day.of_report(_report.with_history(later, json.loads(json.dumps(first))))[1:] == [
         f"00:00 to now: {A} down or unknown; no confirmed leader"
     ]
@@ -204,38 +205,6 @@ def test_an_outage_that_lasts_beyond_a_failover_does_not_claim_that_there_is_sti
     ]
     outage = _last_day.lines(history, {"nodes": {}}, 200.0, complete=True)[1]
     assert outage.endswith(f" to now: {A} down; at times no confirmed leader")
-
-
-def test_a_problem_in_every_third_check_opens_one_alert_and_the_daily_message_has_it(monkeypatch):
-    state, messages = _alerts.parse_state(None), []
-    for number, made in enumerate(checks([[A] * (number % 3 == 2) for number in range(49)], monkeypatch)):
-        decision = _alerts.decide(
-            _alerts.check_result(made, _alerts.known_problems(state)), state, healthy.NOW + number * 1800
-        )
-        state = _alerts.parse_state(json.loads(json.dumps(decision.if_delivered)))
-        messages += [decision.text] if decision.text else []
-    _first, opened, daily = messages
-    assert f"new: SERVICE_DOWN {A}" in opened and "3 times in 24 h" in opened
-    assert f"still open: SERVICE_DOWN {A}" in daily and "connected in 33 of 49 checks" in daily and "16 times" in daily
-
-
-@pytest.mark.parametrize(
-    ("finding", "alerts"),
-    [
-        (any_finding("LEADER_DOWN"), True),
-        (any_finding("SERVICE_HUNG", NODES[0]), True),
-        (any_finding("SERVICE_HUNG", A), False),
-    ],
-)
-def test_a_dead_leader_alerts_at_the_first_check(finding, alerts):
-    state = _alerts.decide(_alerts.check_result(report(), []), _alerts.parse_state(None), healthy.NOW).if_delivered
-    assert bool(_alerts.decide(_alerts.check_result(report([finding]), []), state, healthy.NOW + 60).text) == alerts
-
-
-def test_a_dead_leader_that_the_voters_no_longer_name_alerts_at_the_first_check():
-    made = report([any_finding("SERVICE_DOWN", NODES[0])], [NODES[0]])
-    made["after"].update(leader=None, leader_agreed=False)
-    assert _alerts.check_result(made, []).urgent == [f"SERVICE_DOWN {NODES[0]}"]
 
 
 def test_the_quick_status_never_calls_a_cluster_healthy():
@@ -289,19 +258,6 @@ def test_checks_that_reached_no_node_count_neither_as_good_nor_as_an_outage(monk
     assert _last_day.of_report(_report.with_history(blind, json.loads(json.dumps(second)))) == [
         "all nodes were connected in 2 of 2 checks; 1 check reached no node, the last at 00:30"
     ]
-
-
-@pytest.mark.parametrize(
-    "findings", [[], [any_finding(code, A) for code in ("SERVICE_DOWN", "STALE_LOCK", "RESTART_LOOP")]]
-)
-def test_a_crowded_daily_message_has_the_checks_that_reached_no_node(findings, monkeypatch):
-    *_earlier, last = checks([out for name in NODES[:5] for out in ([name], ())], monkeypatch)
-    started = last["run"]["started"]
-    blind = _report.with_history(report([any_finding("CONTROLLER_OFFLINE")], NODES, started=started), last)
-    current = report([*findings, any_finding("SERVICE_HUNG", B)], started=started)
-    current["after"]["nodes"][C]["gpus"] = {"total": 1, "ready": 1, "without_job": 0}
-    check = _alerts.check_result(_report.with_history(current, blind), [])
-    assert "1 check reached no node" in _alerts.decide(check, _alerts.parse_state(None), healthy.NOW).text
 
 
 @pytest.mark.parametrize(("other", "is_healthy"), [({}, False), ({"ready": 1}, True), ({"unknown": 1}, True)])

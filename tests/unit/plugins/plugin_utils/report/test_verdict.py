@@ -17,12 +17,12 @@ from unittest import mock
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _history,
-    _last_day,
     _notify,
     _report,
     _report_files,
     _verdict,
 )
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _last_day
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _quick_status
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
@@ -113,7 +113,7 @@ def test_limited_checks_in_between_do_not_keep_a_problem_from_being_confirmed(tm
     controller.check()
     for scope in (NODES, [WORKER], [WORKER]):
         assert controller.check([FULL_DISK], scope=scope)[1]["chat"] == ""
-    assert f"new: {FULL_DISK}" in controller.check([FULL_DISK])[1]["chat"]
+    assert "(DISK_LOW.full)" in controller.check([FULL_DISK])[1]["chat"]
 
 
 @pytest.mark.parametrize(
@@ -139,7 +139,7 @@ def test_the_stored_report_has_the_next_step(tmp_path):
     assert report["verdict"] == "degraded"
     assert report["next"]["command"] == "ansible-playbook ringrift.p2p.stabilize"
     assert report["next"]["changes"]
-    assert "only previews" in outputs["chat"]
+    assert "--check --diff" in outputs["chat"]
 
 
 steps = st.fixed_dictionaries(
@@ -171,14 +171,13 @@ def test_healthy_resolved_and_silence_can_be_trusted(sequence):
                 assert not (existing or failures or step["maintenance"])
                 assert set(step["scope"]) == set(NODES)
             for line in outputs["chat"].splitlines():
-                label, *words = line.replace(",", "").replace(":", "").split()
-                keys = {key for key in world.PROBLEMS if key.split()[0] in words}
-                if label == "resolved":
+                keys = {key for key in world.PROBLEMS if key.split()[0] in line}
+                if line.startswith("🟢"):
                     # Other nodes can have the same cause.
-                    keys = {key for key in keys if set(key.split()) <= set(words)}
+                    keys = {key for key in keys if key.split()[-1] in line}
                     assert not keys & existing
                     announced -= keys
-                elif label == "new":
+                elif line.startswith(("🔴", "Also new")):
                     announced |= keys
             found = {_history.key(item) for item in report["after"]["findings"] if _history.is_severe(item)} & existing
             if report["after"]["quorum"]["status"] == "failed":

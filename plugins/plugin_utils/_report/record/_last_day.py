@@ -1,78 +1,30 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep a week of checks, and describe the outages of the last 24 hours. Pure, apart from the local time zone."""
+"""Describe the outages of the last 24 hours for the terminal and the report. Pure, apart from the local time zone."""
 
 from __future__ import annotations
 
 import itertools
-import statistics
 import time
 import typing as t
 
-from ...module_utils._cluster.view import epoch_seconds
-from .._base import _text
-from .._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE
-from . import _snapshot
-from ._types import ClusterSnapshot, PastCheck, Report
+from ....module_utils._cluster.view import epoch_seconds
+from ..._base import _text
+from .._types import ClusterSnapshot, PastCheck, Report
+from . import _hours
+from ._record import DAY, MAX_CAUSES, NO_NODE, UNKNOWN
 
-DAY = 86400.0
-KEPT_SECONDS = 7 * DAY
-# A week of checks every five minutes, and as many names as an outage's line can show.
-MAX_CHECKS, MAX_NAMES = 2100, 30
-SHOWN_OUTAGES = MAX_CAUSES = 3
-# A gap is this many times the usual interval between checks, within these seconds. The longest schedule is an hour.
-GAP_INTERVALS, MIN_GAP, MAX_GAP = 2.5, 1800.0, 5400.0
-STOPPED = "stopped by a person or a script"
-# The only cause of a check that knows nothing about the cluster.
-NO_NODE = "no node was reached"
-# Among the causes if a missing node was not proven to be disconnected.
-UNKNOWN = "status unknown"
+SHOWN_OUTAGES = 3
 
 
-def with_checks_of(report: Report, earlier: t.Sequence[PastCheck]) -> list[PastCheck]:
-    """Return the checks of the last week with those of this run. A run with a limit does not see all nodes."""
-    run = report["run"]
-    now = epoch_seconds(run["started"])
-    checks = [check for check in earlier if now is None or 0 <= now - check["time"] <= KEPT_SECONDS]
-    snapshots = [(report["before"], now), *[(report["after"], epoch_seconds(run["finished"]))] * report["verified"]]
-    for snapshot, moment in snapshots:
-        if not moment or run["limit"] or not snapshot.get("evaluated", True):
-            continue
-        if _snapshot.checked_none(snapshot):
-            checks.append({"time": moment, "down": [], "down_count": 0, "had_leader": True, "causes": [NO_NODE]})
-        else:
-            down = _snapshot.missing_nodes(snapshot)
-            checks.append(
-                {
-                    "time": moment,
-                    "down": down[:MAX_NAMES],
-                    "down_count": len(down),
-                    "had_leader": snapshot["leader_agreed"],
-                    "causes": _causes(snapshot, down),
-                }
-            )
-    return checks[-MAX_CHECKS:]
-
-
-def _causes(snapshot: ClusterSnapshot, down: t.Collection[str]) -> list[str]:
-    """Return why these nodes are not connected, without the findings that only say that they are."""
-    severe = [item for item in snapshot["findings"] if item["node"] in down and item["severity"] in SEVERE]
-    codes = [item["cause_name"] for item in severe if item["code"] not in OUTAGE_SYMPTOMS]
-    vitals = [node["vitals"] for name, node in snapshot["nodes"].items() if name in down and "vitals" in node]
-    causes = [*dict.fromkeys(codes), *[STOPPED] * any(node["stopped"] for node in vitals)][:MAX_CAUSES]
-    return causes + [UNKNOWN] * bool(snapshot.get("unknown"))
-
-
-def gaps(checks: t.Sequence[PastCheck], now: float) -> list[list[float]]:
+def gaps(times: t.Iterable[float], now: float) -> list[list[float]]:
     """Return the start and the end of each period without a check that reaches into the last 24 hours."""
-    periods = list(itertools.pairwise(sorted({now, *(check["time"] for check in checks)})))
-    usual = statistics.median(end - start for start, end in periods) if periods else 0.0
-    longest = min(MAX_GAP, max(MIN_GAP, GAP_INTERVALS * usual))
-    return [[start, end] for start, end in periods if end - start > longest and now - end < DAY]
+    return [[start, end] for start, end in _hours.gaps([*times, now]) if now - end < DAY]
 
 
-def _describe_gaps(periods: t.Sequence[t.Sequence[float]], now: float) -> str:
+def describe_gaps(periods: t.Sequence[t.Sequence[float]], now: float) -> str:
+    """Describe the longest period without a check, and count the others."""
     start, end = max(periods, key=lambda period: period[1] - period[0])
     others = f" and in {_text.pluralize(len(periods) - 1, 'shorter period')}" if periods[1:] else ""
     return f"no check ran from {clock(start, now)} to {clock(end, now)}{others}"
@@ -83,24 +35,28 @@ def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, 
     last_day = [check for check in checks if now - check["time"] <= DAY]
     recent = [check for check in last_day if NO_NODE not in check["causes"]]
     blind = [check["time"] for check in last_day if NO_NODE in check["causes"]]
-    restarts = {name: node["vitals"]["restarts"] for name, node in snapshot["nodes"].items() if "vitals" in node}
-    restarted = [name for name, count in restarts.items() if count]
     counts, outages = [], []
     if len(recent) > 1:
         connected = sum(not check["down_count"] for check in recent)
         counts.append(f"all nodes were connected in {connected} of {len(recent)} checks")
         outages = _outages(recent, complete)
-    if periods := gaps(checks, now):
-        counts.append(_describe_gaps(periods, now))
+    if periods := gaps((check["time"] for check in checks), now):
+        counts.append(describe_gaps(periods, now))
     if blind and len(last_day) > 1:
         counts.append(f"{_text.pluralize(len(blind), 'check')} reached no node, the last at {clock(blind[-1])}")
-    # All checks are counted in the first line, because a long message only has room for that one.
     result = ["; ".join(counts), *outages] if counts else []
-    if restarted:
-        count = _text.pluralize(sum(restarts.values()), "restart")
-        last = max(snapshot["nodes"][name]["vitals"]["last_restart"] or 0.0 for name in restarted)
-        result.append(f"{count} after a crash or a hang, the last at {clock(last)}: {_text.compact_names(restarted)}")
-    return result
+    return result + restart_lines(snapshot)
+
+
+def restart_lines(snapshot: ClusterSnapshot) -> list[str]:
+    """Return a line about the restarts that the keepers have recorded, if there were any."""
+    vitals = {name: node["vitals"] for name, node in snapshot["nodes"].items() if "vitals" in node}
+    restarted = {name: node for name, node in vitals.items() if node["restarts"]}
+    if not restarted:
+        return []
+    count = _text.pluralize(sum(node["restarts"] for node in restarted.values()), "restart")
+    last = max(node["last_restart"] or 0.0 for node in restarted.values())
+    return [f"{count} after a crash or a hang, the last at {clock(last)}: {_text.compact_names(restarted)}"]
 
 
 def _is_outage(check: PastCheck) -> bool:

@@ -1,0 +1,56 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tell the findings that only follow from others apart from their causes. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
+from . import _history
+from ._types import ClusterSnapshot, ReportedFinding
+
+FindingsByNode = dict[str | None, list[ReportedFinding]]
+
+
+def explanations(finding: ReportedFinding, by_node: FindingsByNode) -> list[ReportedFinding]:
+    """Return the findings of its node, or of the cluster, from which a finding follows."""
+    code = finding["code"]
+    others = [other for other in by_node.get(finding["node"], ()) if other["code"] != code]
+    if code in OUTAGE_SYMPTOMS:
+        explains = (Trait.JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
+        severe = (other for other in others if other["severity"] in SEVERE)
+        return [other for other in severe if other["code"] in explains or prevents_joining(other["cause_name"])]
+    if code == "START_LIMIT_HIT":
+        return [other for other in others if other["code"] == "STALE_LOCK" and not explanations(other, by_node)]
+    if code == "STALE_LOCK":
+        return [other for other in others if other["code"] in ("RESTART_LOOP", "IMPORTS_BROKEN")]
+    if code in Trait.DRIFT.codes:
+        return [other for other in others if other["repair"] or other["code"] == "BUSY"]
+    if code == "SEED_DEAD":
+        codes: t.AbstractSet[Code] = {"LEADER_DOWN"}
+    elif code in Trait.LEADERSHIP.codes & Trait.CONSEQUENCE.codes:
+        codes = (Trait.SECOND_LEADER | Trait.NO_SINGLE_LEADER).codes & Trait.CAUSE.codes
+    else:
+        return []
+    return [other for findings in by_node.values() for other in findings if other["code"] in codes]
+
+
+def unmuted_by_node(snapshot: ClusterSnapshot) -> FindingsByNode:
+    """Return the findings that are not muted, by their node."""
+    by_node: FindingsByNode = {}
+    for finding in snapshot["findings"]:
+        if not finding.get("muted"):
+            by_node.setdefault(finding["node"], []).append(finding)
+    return by_node
+
+
+def severe_causes_of_symptoms(snapshot: ClusterSnapshot) -> dict[str, list[str]]:
+    """Return the keys of the findings that follow from severe causes, each with the keys of those causes."""
+    by_node, causes = unmuted_by_node(snapshot), {}
+    for finding in snapshot["findings"]:
+        roots = [other for other in explanations(finding, by_node) if not explanations(other, by_node)]
+        if severe := [_history.key(root) for root in roots if _history.is_severe(root)]:
+            causes[_history.key(finding)] = severe
+    return causes
