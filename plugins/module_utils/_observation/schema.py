@@ -121,6 +121,14 @@ class Resources(t.TypedDict):
     killed_jobs: list[str]
 
 
+class FolderSize(t.TypedDict):
+    """The space that a folder's files use."""
+
+    bytes: int
+    # This is false if the time did not suffice to count all files.
+    is_complete: bool
+
+
 class Disk(t.TypedDict):
     """The usage of the fullest file system that holds the orchestrator's code or data."""
 
@@ -133,6 +141,8 @@ class Disk(t.TypedDict):
     used_inodes_percent: float | None
     # The orchestrator's data folders that are on a read-only file system.
     read_only: list[str]
+    # The orchestrator's folders that grow. They are only measured on a disk that is filling up.
+    folders: dict[str, FolderSize]
 
 
 class Gpu(t.TypedDict):

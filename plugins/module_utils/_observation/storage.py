@@ -5,18 +5,25 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import os
 import shutil
+import time
 
 from .._node.records import empty_record
 from .observed_node import ObservedNode
-from .schema import Disk
+from .schema import Disk, FolderSize
 
 # The orchestrator writes to these subfolders, which may be separate mounts.
 DATA_FOLDERS = ("data", "logs", "p2p_state")
 FOLDER_TIMEOUT = 4.0
-TIMEOUT = FOLDER_TIMEOUT * (len(DATA_FOLDERS) + 2)
+# From this percentage of its disk, RingRift's orchestrator reports itself as unhealthy, and is sent no jobs.
+NO_JOBS_PERCENT = 70.0
+# These hold the logs, the games and the checkpoints.
+GROWING_FOLDERS = ("logs", "data/games", "data/selfplay", "checkpoints", "data/checkpoints", "models")
+SIZE_SECONDS = 0.5
+TIMEOUT = FOLDER_TIMEOUT * (len(DATA_FOLDERS) + 3)
 # With one of these files, RingRift's software starts no work. The first is below its folder.
 HALT_FILES = ("data/coordination/EMERGENCY_HALT", "/tmp/ringrift_coordination/EMERGENCY_HALT")
 
@@ -37,7 +44,30 @@ def disk(node: ObservedNode) -> Disk:
     fullest = max(usages, key=lambda usage: usage["used_percent"] or 0.0, default=empty_record(Disk))
     # The code itself may be read-only on purpose.
     read_only = [folder for usage in usages for folder in usage["read_only"] if folder != (path or "/")]
-    return {**fullest, "read_only": read_only}
+    folders: dict[str, FolderSize] = {}
+    if not failures and (fullest["used_percent"] or 0.0) >= NO_JOBS_PERCENT:
+        node.run_with_timeout("disk", functools.partial(_add_sizes, node, path, folders), None, FOLDER_TIMEOUT)
+        # The sizes are only evidence, so the probe is complete without them.
+        node.errors.pop("disk", None)
+    return {**fullest, "read_only": read_only, "folders": dict(folders)}
+
+
+def _add_sizes(node: ObservedNode, path: str, sizes: dict[str, FolderSize]) -> None:
+    for name in GROWING_FOLDERS:
+        if node.files.is_directory(f"{path}/{name}"):
+            sizes[name] = _size(node.files.real(f"{path}/{name}"))
+
+
+def _size(folder: str) -> FolderSize:
+    """Add up the blocks of the files below a folder, without following links."""
+    total, deadline = 0, time.monotonic() + SIZE_SECONDS
+    for parent, _folders, names in os.walk(folder):
+        for name in names:
+            if time.monotonic() >= deadline:
+                return {"bytes": total, "is_complete": False}
+            with contextlib.suppress(OSError):
+                total += os.lstat(os.path.join(parent, name)).st_blocks * 512
+    return {"bytes": total, "is_complete": True}
 
 
 def _is_absent(real_path: str) -> bool:
@@ -73,6 +103,7 @@ def _usage(node: ObservedNode, path: str) -> Disk | None:
         if statistics.f_files
         else None,
         "read_only": [path] if statistics.f_flag & os.ST_RDONLY else [],
+        "folders": {},
     }
 
 

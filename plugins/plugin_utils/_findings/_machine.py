@@ -20,7 +20,10 @@ Cause = t.Literal[
 ]  # fmt: skip
 
 _DISK = Entry(
-    "medium", "The orchestrator's disk is almost full", "Free disk space on NODE.", first=node_command("df -h", "reads")
+    "medium",
+    "The orchestrator's disk is almost full",
+    "Free disk space on NODE. From 70 %, the leader sends it no jobs.",
+    first=node_command("df -h", "reads"),
 )
 _DESCRIPTORS = Entry(
     "medium",

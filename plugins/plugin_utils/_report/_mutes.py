@@ -30,18 +30,30 @@ class ExpandedMutes(t.NamedTuple):
     warnings: list[str]
 
 
-def validate(mutes: object) -> list[str]:
-    """Return all validation errors of the setting."""
-    if not isinstance(mutes, (list, tuple)):
-        return ["p2p_muted_findings must be a list of {code, node, until, reason}"]
-    errors = []
-    for number, mute in enumerate(mutes):
-        where = f"p2p_muted_findings[{number}]"
-        if isinstance(mute, t.Mapping):
-            errors += [f"{where}{error}" for error in _entry_errors(t.cast(MuteSetting, mute))]
+def usable(setting: object, render: t.Callable[[object], object]) -> tuple[list[MuteSetting], list[str]]:
+    """Return the valid mutes, and a warning for each error. A faulty mute must not stop the checks and the repairs.
+
+    `render` evaluates the templates in a value, and raises ValueError.
+    """
+    try:
+        entries = render(setting) if isinstance(setting, str) else setting
+    except ValueError as exc:
+        return [], [f"p2p_muted_findings is ignored: {exc}"]
+    if not isinstance(entries, (list, tuple)):
+        entries = [entries] if entries else []
+    mutes, warnings = [], []
+    for number, entry in enumerate(entries):
+        try:
+            mute = t.cast(MuteSetting, render(entry))
+            is_mapping = isinstance(mute, t.Mapping)
+            errors = list(_entry_errors(mute)) if is_mapping else [f": expected a mapping of {', '.join(KEYS)}."]
+        except ValueError as exc:
+            errors = [f": {exc}."]
+        if errors:
+            warnings += [f"p2p_muted_findings[{number}]{error} This mute is ignored." for error in errors]
         else:
-            errors.append(f"{where}: expected a mapping of {{code, node, until, reason}}")
-    return errors
+            mutes.append(mute)
+    return mutes, warnings
 
 
 def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
@@ -99,14 +111,13 @@ def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str
     """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
     hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(_NAMES)
     expanded = ExpandedMutes([], [])
-    for number, mute in enumerate(mutes):
+    for mute in mutes:
         selectors = _split_names(mute.get("node") or []) or []
         nodes: list[str | None] = [] if selectors else [None]
         for selector in selectors:
             selected = _select(selector, hosts, groups)
             if not selected:
-                # This is not an error, because a mute may outlive its host, and scheduled checks must keep running.
-                problem = f"p2p_muted_findings[{number}].node: {selector} matches no host or group of the inventory."
+                problem = f"p2p_muted_findings: {selector} matches no host or group of the inventory."
                 expanded.warnings.append(problem + _suggestion(hosts, selector))
             # Findings can be about a name that the hosts file only mentions, such as a missing voter.
             nodes += selected or [selector]

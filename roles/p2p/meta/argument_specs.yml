@@ -170,7 +170,8 @@ argument_specs:
       p2p_disk_limit_percent:
         description:
           - A node is reported if this percentage of its disk space or inodes is in use (C(DISK_LOW)). A value up to
-            V(50) is read as the minimum free percentage instead.
+            V(50) is read as the minimum free percentage instead. Unless you raise it, disk space counts from 70 percent,
+            where RingRift's leader stops sending jobs.
         type: float
         default: 85
       p2p_idle_limit:
@@ -188,7 +189,7 @@ argument_specs:
           - Findings that you accept for some time, each with C(code), C(until) (a date), C(reason) and C(node). A mute
             without C(node) applies to all nodes.
           - A code mutes all its causes. To mute only one, give its full name as C(code) or as C(cause), for example
-            V(DISK_LOW.full).
+            V(DISK_LOW.full). A mute with an error is ignored with a warning.
         type: list
         elements: dict
         default: []

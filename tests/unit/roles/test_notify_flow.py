@@ -56,6 +56,21 @@ def test_the_first_look_sends_a_message_and_nothing_shows_its_address(cluster, s
     assert "message  none" in output and output.splitlines()[-1].startswith("p2p: connected=4/4")
 
 
+@pytest.mark.parametrize(
+    "faulty", [{"code": "DISK_LOW.ful"}, {"until": "soon"}, {"reason": "{{ ticket }}"}, {"reason": "{{ ticket"}, None]
+)
+def test_a_faulty_mute_costs_only_that_mute(cluster, server, faulty):
+    mute = {"code": "CLOCK_SKEW", "until": "2099-03-31", "reason": "known"}
+    settings = {"p2p_muted_findings": [mute, {**mute, **faulty} if faulty else "DISK_LOW"]}
+    status, output, _touched, _report = cluster(
+        "diagnose", "-e", f"p2p_notify={server.address}", "-e", json.dumps(settings)
+    )
+    assert status == 0, output
+    assert "p2p_muted_findings[1]" in output
+    assert "p2p_muted_findings[0]" not in output
+    assert len(server.texts) == 1
+
+
 def test_a_channel_that_is_gone_is_said_and_is_no_failure(cluster, server):
     server.answer = 404
     status, output, _touched, _report = cluster("diagnose", "-e", f"p2p_notify={server.address}")

@@ -33,7 +33,7 @@ from .._view import ClusterView, NodeView, for_each_node
 from ..work import _logs
 
 #: A node that was forced to lead this often in five minutes is a second leader, even if it follows right now.
-MIN_FORCED = 3
+MIN_FORCED = 3  # LEADER_FORCED
 # RingRift's orchestrator logs this when it considers itself the designated leader, and takes the role back.
 _TAKEOVER_MESSAGE = r"\[LeaderMaintenance\] Refreshed leadership"
 

@@ -17,7 +17,7 @@ from .._view import ClusterView
 from ..node import _crashes, _machine, _protection
 
 #: The leader's memory is low from this percentage, because it also runs exports and evaluations.
-MEMORY_PERCENT = 90.0
+MEMORY_PERCENT = 90.0  # MEMORY_KILLS.leader_low
 
 
 def find(view: ClusterView) -> t.Iterator[Finding]:
@@ -31,8 +31,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
         "STATUS_UNREADABLE": report["status_error"],
     }
     disk, memory = report["disk_percent"] or 0.0, report["memory_percent"] or 0.0
-    if disk >= view.settings["p2p_disk_limit_percent"]:
-        problems[_machine.disk_cause(disk)] = f"it reports that its disk is {disk:.0f} % full"
+    if disk_cause := _machine.disk_cause(disk, view.settings["p2p_disk_limit_percent"]):
+        problems[disk_cause] = f"it reports that its disk is {disk:.0f} % full"
     if memory >= MEMORY_PERCENT:
         problems["MEMORY_KILLS.leader_low"] = f"it reports that {memory:.0f} % of its memory is in use"
     for cause, evidence in problems.items():

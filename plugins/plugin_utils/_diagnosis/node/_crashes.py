@@ -25,14 +25,14 @@ from .. import _commands
 from .._view import NodeView, for_each_node
 
 #: A restart loop is this many crashes within an hour.
-LOOP_CRASHES = 3
+LOOP_CRASHES = 3  # RESTART_LOOP
 LOOP_WINDOW = 3600.0
 #: Without the keeper's journal, a restart loop is this many restarts by systemd.
-LOOP_RESTARTS = 5
+LOOP_RESTARTS = 5  # RESTART_LOOP
 #: Slower crashes are severe from this many in a day.
-FREQUENT_CRASHES = 5
-#: A loop is over once a process has run this many seconds, and twice as long as the last one that crashed.
-LOOP_SECONDS = 600.0
+FREQUENT_CRASHES = 5  # CRASH_RECOVERED.frequent
+#: A loop is over once a process has run this long, and twice as long as the last one that crashed.
+LOOP_SECONDS = 600.0  # RESTART_LOOP
 # A crash is reported for this many seconds. A change explains the crashes that begin within the same time.
 DAY = 86400.0
 # A watcher notices an exit within this many seconds.

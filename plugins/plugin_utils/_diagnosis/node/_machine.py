@@ -7,25 +7,29 @@ from __future__ import annotations
 
 import typing as t
 
+from ....module_utils._observation.schema import FolderSize
+from ....module_utils._observation.storage import NO_JOBS_PERCENT
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from .._view import NodeView, for_each_node
 
+# The default of `p2p_disk_limit_percent`.
+DEFAULT_DISK_LIMIT = 85.0
 #: From this percentage of its disk, RingRift's orchestrator stops working.
-DISK_FULL_PERCENT = 90.0
+DISK_FULL_PERCENT = 90.0  # DISK_LOW.full
 #: File descriptors are running out from this share of their limit.
-DESCRIPTOR_USAGE_LIMIT = 0.8
+DESCRIPTOR_USAGE_LIMIT = 0.8  # DESCRIPTORS_LOW.near_limit
 #: With fewer free file descriptors, connections and job starts already fail.
-MIN_FREE_DESCRIPTORS = 10
+MIN_FREE_DESCRIPTORS = 10  # DESCRIPTORS_LOW.exhausted
 #: This many open file descriptors have leaked, however high the limit is.
-DESCRIPTOR_LEAK = 5000
+DESCRIPTOR_LEAK = 5000  # DESCRIPTORS_LOW.leaked
 #: Zombie processes are reported from this number.
-ZOMBIE_LIMIT = 20
+ZOMBIE_LIMIT = 20  # ZOMBIES.some
 #: This many zombies or jobs are a runaway, as RingRift itself calls it.
-RUNAWAY_LIMIT = 128
+RUNAWAY_LIMIT = 128  # ZOMBIES
 #: This many trainings on one node were left behind or started by mistake.
-RUNAWAY_TRAININGS = 16
+RUNAWAY_TRAININGS = 16  # ZOMBIES.jobs_pile_up
 
 
 @for_each_node
@@ -37,9 +41,19 @@ def check_clock(node: NodeView) -> t.Iterator[Finding]:
         yield _findings.make("CLOCK_SKEW", node.name, [evidence])
 
 
-def disk_cause(used_percent: float) -> Cause:
-    """Return the cause for a disk that is fuller than the operator's limit."""
+def disk_cause(used_percent: float, limit: float) -> Cause | None:
+    """Return the cause for a disk that is too full. An operator who has raised the limit accepts a fuller one."""
+    if used_percent < (limit if limit > DEFAULT_DISK_LIMIT else min(limit, NO_JOBS_PERCENT)):
+        return None
     return "DISK_LOW.full" if used_percent >= DISK_FULL_PERCENT else "DISK_LOW.almost_full"
+
+
+def _folder_sizes(folders: t.Mapping[str, FolderSize]) -> str:
+    """Describe the folders that grow, the largest first."""
+    parts = []
+    for name, size in sorted(folders.items(), key=lambda item: -item[1]["bytes"]):
+        parts.append(f"{name} {'' if size['is_complete'] else 'over '}{size['bytes'] / 1e9:.1f} GB")
+    return f" ({', '.join(parts)})" if parts else ""
 
 
 @for_each_node
@@ -47,9 +61,10 @@ def check_disk(node: NodeView) -> t.Iterator[Finding]:
     """Report a disk that is full or read-only."""
     disk, limit = node.observation["disk"], node.view.settings["p2p_disk_limit_percent"]
     path, used, inodes = str(disk["path"]), disk["used_percent"], disk["used_inodes_percent"]
-    if used is not None and used >= limit:
+    if cause := disk_cause(used or 0.0, limit):
         list_largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path], "reads")
-        yield _findings.make(disk_cause(used), node.name, [f"{path}: {used:.1f} % used"], first=list_largest)
+        evidence = f"{path}: {used:.1f} % used{_folder_sizes(disk['folders'])}"
+        yield _findings.make(cause, node.name, [evidence], first=list_largest)
     if inodes is not None and inodes >= limit:
         yield _findings.make("DISK_LOW.inodes", node.name, [f"{path}: {inodes:.1f} % of its inodes used"])
     if disk["read_only"]:

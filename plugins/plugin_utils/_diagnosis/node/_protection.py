@@ -22,10 +22,10 @@ from .. import _commands
 from .._view import NodeView, for_each_node
 from . import _stalls
 
-#: A hang is reported for this many seconds.
-HANG_REPORTED_FOR = 86400.0
+#: A hang is reported for this long.
+HANG_REPORTED_SECONDS = 86400.0  # HANG_RECOVERED
 #: This many hangs in that time need the operator.
-REPEATED_HANGS = 3
+REPEATED_HANGS = 3  # HANG_RECOVERED.repeated
 _STATES = {"T": "stopped by a signal", "D": "waiting for a disk or a device", "R": "running", "S": "sleeping"}
 
 
@@ -52,13 +52,13 @@ def check_hangs(node: NodeView) -> t.Iterator[Finding]:
     """Report the last hang that the keeper has ended."""
     observation, now = node.observation, node.observation["time"]
     hang = observation["protection"]["last_hang"] if observation["protection"] else None
-    if not hang or now - hang["time"] > HANG_REPORTED_FOR:
+    if not hang or now - hang["time"] > HANG_REPORTED_SECONDS:
         return
     ago = _text.format_duration(max(0.0, now - hang["time"]))
     evidence = [
         f"{ago} ago, it had not responded for {hang['silent_seconds']} s; it was {_blocked_in(hang, observation)}"
     ]
-    count = sum(now - moment <= HANG_REPORTED_FOR for moment in observation["journal"]["hangs"])
+    count = sum(now - moment <= HANG_REPORTED_SECONDS for moment in observation["journal"]["hangs"])
     if count > 1:
         evidence.append(f"it has hung {count} times in 24 hours")
     if not hang["traceback"]:

@@ -32,7 +32,7 @@ from . import _crashes
 
 _STARTUP_KINDS: tuple[MechanismKind, ...] = ("unit", "supervisord", "cron", "on_start")
 #: After this many failed probes and no successful one, even a node that still sends heartbeats needs attention.
-UNRESPONSIVE_PROBES = 6
+UNRESPONSIVE_PROBES = 6  # SERVICE_SLOW.unresponsive
 
 
 @for_each_node

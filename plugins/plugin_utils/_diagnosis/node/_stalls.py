@@ -24,18 +24,18 @@ from .. import _commands
 from .._activity import LeadersDelay
 from .._view import NodeView, for_each_node
 
-#: Stalls in this many seconds after a start are normal.
-STARTUP_SECONDS = 60.0
+#: Stalls in this time after a start are normal.
+STARTUP_SECONDS = 60.0  # LOOP_BLOCKED
 #: Stalls are reported from this many in an hour.
-MIN_COUNT = 3
-#: A single stall is reported from this many seconds, or if it occurs during the check.
-LONG_SECONDS = 15.0
+MIN_COUNT = 3  # LOOP_BLOCKED.stalls
+#: A single stall is reported from this length, or if it occurs during the check.
+LONG_SECONDS = 15.0  # LOOP_BLOCKED.one_stall
 # A healthy orchestrator now and then has a single stall that is shorter than this.
 SHORT_SECONDS = 5.0
-#: A stall of this many seconds is severe, because RingRift's peers then suspect the node.
-SEVERE_SECONDS = 60.0
-#: Stalls that add up to this many seconds in an hour are severe too, even if overload explains them.
-SEVERE_TOTAL_SECONDS = 600.0
+#: A stall of this length is severe, because RingRift's peers then suspect the node.
+SEVERE_SECONDS = 60.0  # LOOP_BLOCKED.long_stalls
+#: Stalls that add up to this much in an hour are severe too, even if overload explains them.
+SEVERE_TOTAL_SECONDS = 600.0  # LOOP_BLOCKED
 # The keeper notes a stall up to this many seconds after the orchestrator has logged it.
 SAME_STALL_SECONDS = 6.0
 # A check keeps a node busy for at most this many seconds. A node reports its stalls for an hour.

@@ -24,8 +24,8 @@ from ..._findings._findings import Finding
 from ..._plan._tailscale_addresses import ADDRESS_KEY
 from .._view import ClusterView, NodeView, for_each_node
 
-#: An expiring Tailscale key is reported this many seconds in advance.
-EXPIRY_WARNING_SECONDS = 604800
+#: An expiring Tailscale key is reported this long in advance.
+EXPIRY_WARNING_SECONDS = 604800  # OVERLAY_KEY_EXPIRING
 # In these states, tailscaled keeps the node's address but carries no traffic.
 STATES: dict[TailscaleState, tuple[Cause, str]] = {
     "NeedsLogin": (

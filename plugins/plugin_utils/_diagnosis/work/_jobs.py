@@ -20,7 +20,7 @@ from . import _leaders_list, _logs, _requests
 from ._workers import Work, takes_work, work_of
 
 #: An empty queue and CPU jobs are no faults, unless GPUs stay unused for this multiple of `p2p_idle_limit`.
-LONG_IDLE_FACTOR = 6
+LONG_IDLE_FACTOR = 6  # NO_WORK.gpu_unused
 SHOWN_JOBS = 3
 # Without these probes, it is unknown whether a node has ready GPUs that are idle.
 _GPU_PROBES: frozenset[ProbeName] = frozenset(("jobs", "gpus", "orchestrator", "torch"))

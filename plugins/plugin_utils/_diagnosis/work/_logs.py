@@ -26,11 +26,11 @@ from .._view import ClusterView, NodeView, for_each_node
 from ._workers import Work
 
 #: An error recurs if it was logged this often, and has not stopped.
-MIN_COUNT = 3
+MIN_COUNT = 3  # RECURRING_ERROR.logged
 # Entries within fewer seconds are one event.
 MIN_SECONDS = 20.0
 #: A background loop keeps failing after this many runs in a row.
-MIN_FAILED_RUNS = 3
+MIN_FAILED_RUNS = 3  # RECURRING_ERROR.loop
 # The orchestrator has started all its loops after this many seconds.
 STARTUP_SECONDS = 60.0
 SHOWN_ERRORS = 3

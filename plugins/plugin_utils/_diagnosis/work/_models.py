@@ -24,9 +24,9 @@ from . import _logs, _model_recovery
 from ._workers import Work, work_of
 
 #: RingRift loses some models by itself. This many of one node in a row alert.
-MIN_MISSING = 3
-#: A model is missing if the leader lacks it this many seconds after the end of its training.
-TRANSFER_SECONDS = 600.0
+MIN_MISSING = 3  # NO_WORK.models_missing
+#: A model is missing if the leader lacks it this long after the end of its training.
+TRANSFER_SECONDS = 600.0  # NO_WORK.model_missing
 # The leader deletes a candidate that it has evaluated after this many seconds.
 KEPT_SECONDS = 2 * 86400.0
 # rsync keeps a file's date, but some versions round it to whole seconds.

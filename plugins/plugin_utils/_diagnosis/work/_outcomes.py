@@ -22,8 +22,8 @@ from .._view import ClusterView
 from . import _jobs, _queue, _requests, _trainings
 from ._workers import Work, takes_work, work_of
 
-#: A failed outcome without a success is reported for this many seconds after a check has last seen it fail.
-MAX_AGE = 604800.0
+#: A failed outcome without a success is reported for this long after a check has last seen it fail.
+MAX_AGE_SECONDS = 604800.0  # NO_WORK
 # A check takes a while, so it may have missed a success from this many seconds before its own time.
 CHECK_SECONDS = 120.0
 
@@ -94,7 +94,7 @@ def _lasts(key: str, failure: Failure, view: ClusterView, work: Work) -> bool:
     outcome, _space, subject = key.partition(" ")
     name, age = failure["node"], work.now - failure["seen"]
     is_known = outcome in OUTCOMES and failure["cause"] in OUTCOME_OF
-    if not is_known or abs(age) > MAX_AGE or work.is_halted or (name and work.limit == float("inf")):
+    if not is_known or abs(age) > MAX_AGE_SECONDS or work.is_halted or (name and work.limit == float("inf")):
         return False
     has_ended, since = OUTCOMES[outcome].has_ended, min(failure["seen"], work.now) - CHECK_SECONDS
     if name is None:

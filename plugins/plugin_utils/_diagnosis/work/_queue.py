@@ -22,19 +22,19 @@ from .._view import ClusterView
 from . import _logs
 from ._workers import Work, work_of
 
-#: Waiting work alerts if none of its type has run or completed for this many seconds.
-STUCK_SECONDS = 10800.0
-#: Waiting work is a minor finding, and a full queue alerts, after this many seconds or a lower `p2p_idle_limit`.
-DELAYED_SECONDS = 3600.0
+#: Waiting work alerts if none of its type has run or completed for this long.
+STUCK_SECONDS = 10800.0  # WORK_STUCK.waiting
+#: Waiting work is a minor finding, and a full queue alerts, after this time or a lower `p2p_idle_limit`.
+DELAYED_SECONDS = 3600.0  # WORK_STUCK.delayed
 MIN_DELAYED_SECONDS = 300.0
 # A worker with room for a job asks every 10 s, so this many seconds are a long wait for an item.
 LONG_WAIT_SECONDS = 900.0
 #: A type of work alerts once this many items in a row have failed.
-MIN_FAILURES = 3
+MIN_FAILURES = 3  # WORK_STUCK.failing
 # A node has fetched the data for a training, and started its process, within this many seconds.
 PREPARATION_SECONDS = 1800.0
 #: The queue counts as full from this many waiting items. The leader rejects new work from 1,000.
-FULL_ITEMS = 950
+FULL_ITEMS = 950  # WORK_STUCK.full
 # RingRift also reports a tournament that it skips for lack of models in this way.
 _SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
 

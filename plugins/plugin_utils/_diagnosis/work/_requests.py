@@ -24,7 +24,7 @@ from . import _leaders_list, _logs, _queue
 from ._workers import Work, disabled_work, takes_work
 
 #: From this GPU utilization, RingRift's worker asks for no work.
-BUSY_PERCENT = 90.0
+BUSY_PERCENT = 90.0  # NO_WORK.seems_busy
 # From these percentages, it reports itself as unhealthy, and the leader sends it no jobs.
 DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
 # A worker counts the time without an accepted request from a point within this many seconds after its start.

@@ -26,9 +26,9 @@ from . import _leaders_list, _logs, _queue
 from ._workers import Work, disabled_work, takes_work, work_of
 
 #: A node alerts once this many of its trainings have failed, and it has finished none for `p2p_idle_limit`.
-MIN_FAILURES = 3
+MIN_FAILURES = 3  # NO_WORK.trainings_fail
 #: A node alerts if it had room for a waiting training for this multiple of `p2p_idle_limit`, and finished none.
-WAIT_FACTOR = 6
+WAIT_FACTOR = 6  # NO_WORK.no_training
 # A node that may not train returns the item within this many seconds.
 RETURN_SECONDS = 60.0
 # The log and the leader's queue record the same failure within this many seconds.

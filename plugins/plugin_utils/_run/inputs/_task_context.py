@@ -75,6 +75,9 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
         if raw_values.get(name) and name not in _command_line.typed_variables():
             display.warning(f"{name} is ignored, because it only counts if you type it after -e")
             del raw_values[name]
+    mutes, mute_warnings = _mutes.usable(
+        raw_values.pop("p2p_muted_findings", None), functools.partial(_rendered, action)
+    )
     values = {
         name: _added_settings.rendered(name, options[name], value, action._templar.template)
         for name, value in raw_values.items()
@@ -84,8 +87,7 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
         del values["p2p_plan"]
     valid, errors = _settings.validate(public_options, values)
     run_settings = t.cast(Settings, {**_role_options.default_settings(), **valid})
-    mutes = run_settings["p2p_muted_findings"]
-    errors += _mutes.validate(mutes) + _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)
+    errors += _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)
     try:
         plan_to_follow(run_settings)
     except _plan_file.PlanFileError as exc:
@@ -150,9 +152,16 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     run_settings["p2p_muted_findings"], unmatched = _mutes.expand(
         mutes, _settings.to_builtin(task_vars.get("groups") or {})
     )
-    for warning in unmatched:
+    for warning in [*mute_warnings, *unmatched]:
         display.warning(warning)
     return run_settings
+
+
+def _rendered(action: ActionBase, raw_value: object) -> object:
+    try:
+        return _settings.to_builtin(action._templar.template(raw_value))
+    except AnsibleError as exc:
+        raise ValueError(str(exc).partition("\n")[0].rstrip(".")) from None
 
 
 def task_of(action: ActionBase) -> Task | None:

@@ -44,6 +44,19 @@ def write(node, path, text, age=0):
     os.utime(real, (time.time() - age,) * 2)
 
 
+def test_the_growing_folders_are_measured_on_a_filling_disk(node, monkeypatch):
+    write(node, "/r/data/games/old/a.db", "x" * 400_000)
+    write(node, "/elsewhere/large", "x" * 400_000)
+    os.symlink(node.files.real("/elsewhere"), node.files.real("/r/data/games/link"))
+    monkeypatch.setattr(storage.shutil, "disk_usage", lambda _path: (100, 69, 31))
+    assert storage.disk(node)["folders"] == {}
+    monkeypatch.setattr(storage.shutil, "disk_usage", lambda _path: (100, 70, 30))
+    assert storage.disk(node)["folders"] == {"data/games": {"bytes": pytest.approx(4e5, rel=0.1), "is_complete": True}}
+    monkeypatch.setattr(storage, "SIZE_SECONDS", 0.0)
+    assert storage.disk(node)["folders"] == {"data/games": {"bytes": 0, "is_complete": False}}
+    assert "disk" not in node.errors
+
+
 @pytest.mark.parametrize("hangs", [False, True])
 def test_a_folder_that_cannot_be_read_is_named_and_the_others_are_measured(node, monkeypatch, hangs):
     def stat(path, real=os.stat, **options):

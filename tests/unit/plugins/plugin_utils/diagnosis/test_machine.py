@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _machine
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
@@ -98,8 +99,8 @@ def test_swim_that_is_off_on_the_node_is_not_unsafe():
 @pytest.mark.parametrize(
     ("changes", "code", "severity"),
     [
-        ({"disk": {"path": "/", "used_percent": 84.9}}, None, None),
-        ({"disk": {"path": "/", "used_percent": 85.0}}, "DISK_LOW", "medium"),
+        ({"disk": {"path": "/", "used_percent": 69.9}}, None, None),
+        ({"disk": {"path": "/", "used_percent": 70.0}}, "DISK_LOW", "medium"),
         ({"disk": {"path": "/", "used_percent": 90.0}}, "DISK_LOW", "high"),
         ({"disk": {"path": "/", "used_percent": 9.0, "used_inodes_percent": 99.0}}, "DISK_LOW", "medium"),
         ({"resources": {"memory_kills": ["python3 (pid 7) was killed 0.5 h ago"]}}, "MEMORY_KILLS", "medium"),
@@ -114,6 +115,18 @@ def test_swim_that_is_off_on_the_node_is_not_unsafe():
 def test_exhausted_resources_are_reported(changes, code, severity):
     found = [item for item in diagnose({"gpu1": observation("gpu1", **changes)})["findings"] if item["node"] == "gpu1"]
     assert [(item["code"], item["severity"]) for item in found] == ([(code, severity)] if code else [])
+
+
+def test_a_filling_disk_comes_with_its_largest_folders():
+    folders = {"logs": {"bytes": 2 * 10**9, "is_complete": True}, "models": {"bytes": 9 * 10**9, "is_complete": False}}
+    node = observation("gpu1", disk={"path": "/", "used_percent": 78.0, "folders": folders})
+    (finding,) = (item for item in diagnose({"gpu1": node})["findings"] if item["node"] == "gpu1")
+    assert finding["evidence"] == ["/: 78.0 % used (models over 9.0 GB, logs 2.0 GB)"]
+
+
+@pytest.mark.parametrize(("limit", "first_reported"), [(60, 60), (80, 70), (85, 70), (95, 95)])
+def test_a_disk_counts_from_70_percent_unless_the_limit_is_lower_or_raised(limit, first_reported):
+    assert min(used for used in range(101) if _machine.disk_cause(used, limit)) == first_reported
 
 
 def test_a_restart_loop_is_reported_with_what_the_process_that_exited_has_logged():

@@ -191,5 +191,5 @@ def test_the_remembered_deliveries_of_an_earlier_release_are_ignored(cluster):
 def test_a_retired_cause_stays_valid_in_a_mute(cause):
     mutes = [{"code": cause, "until": "2027-01-01", "reason": "known"}]
     assert cause in set(_catalogue.RETIRED_CAUSES) - set(_catalogue.CAUSES)
-    assert _mutes.validate(mutes) == []
+    assert _mutes.usable(mutes, lambda value: value) == (mutes, [])
     assert [mute["code"] for mute in _mutes.expand(mutes, {}).mutes] == [cause]

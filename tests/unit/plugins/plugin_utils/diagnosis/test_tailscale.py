@@ -170,4 +170,4 @@ def test_the_macs_key_is_read_from_a_voters_peers(peer, codes):
 def test_a_silent_leader_comes_with_tailscales_last_contact():
     findings = mac_findings(test_failover.Cluster().mac_died(refuses=False), LastSeen=as_time(-7200))
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
-    assert "Tailscale last had contact with it 2 h 0 min ago" in down["evidence"]
+    assert "Tailscale last had contact with it 2 h ago" in down["evidence"]

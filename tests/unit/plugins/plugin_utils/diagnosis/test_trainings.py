@@ -47,7 +47,7 @@ def test_failures_on_one_node_alert_although_others_succeed(cluster):
     cluster.train(HOUR, arrives=True)
     assert [cluster.fail_once() for _number in range(3)] == [[], [], [FAIL]]
     assert cluster.findings[0]["evidence"] == [
-        "it has finished no training for 4 h 0 min, and 3 have failed",
+        "it has finished no training for 4 h, and 3 have failed",
         "ModuleNotFoundError: No module named 'scripts'",
     ]
 

@@ -118,7 +118,8 @@ def test_a_mute_without_a_node_applies_to_all_nodes():
 
 
 def test_all_validation_errors_of_mutes_are_reported_together():
-    told = _mutes.validate([{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE])
+    entries = [{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE]
+    mutes, told = _mutes.usable(entries, lambda value: value)
     assert [line.partition(":")[0] for line in told] == [
         "p2p_muted_findings[0]",
         "p2p_muted_findings[0].code",
@@ -126,7 +127,7 @@ def test_all_validation_errors_of_mutes_are_reported_together():
         "p2p_muted_findings[0].reason",
         "p2p_muted_findings[1]",
     ]
-    assert _mutes.validate({"code": "x"}) and not _mutes.validate([MUTE])
+    assert mutes == [MUTE]
 
 
 def test_common_date_formats_are_accepted_unless_they_are_ambiguous():
@@ -140,7 +141,7 @@ def test_common_date_formats_are_accepted_unless_they_are_ambiguous():
         "December 31, 2026",
     ):
         assert _mutes.end_date(written) == "2026-12-31", written
-    (fault,) = _mutes.validate([{**MUTE, "until": "01/02/2026"}])
+    (fault,) = _mutes.usable([{**MUTE, "until": "01/02/2026"}], lambda value: value)[1]
     assert "01/02/2026" in fault
 
 

@@ -12,9 +12,13 @@ GROUPS = {"all": ["vast-1", "vast-2", "runpod-1"], "vast": ["vast-1", "vast-2"],
 MUTE = {"code": "GPU_UNUSABLE", "until": "2027-03-31", "reason": "ticket 4711"}
 
 
+def usable(setting):
+    return _mutes.usable(setting, lambda value: value)
+
+
 def expanded(**changes):
-    mutes = [{**MUTE, **changes}]
-    assert _mutes.validate(mutes) == []
+    mutes, warnings = usable([{**MUTE, **changes}])
+    assert warnings == []
     return _mutes.expand(mutes, GROUPS)
 
 
@@ -50,7 +54,8 @@ def test_a_name_that_selects_nothing_gets_a_warning_and_does_not_mute_everything
     "change", [{"node": []}, {"node": {"a": 1}}, {"node": True}, {"code": []}, {"code": {"a": 1}}, {"code": [["x"]]}]
 )
 def test_other_values_are_rejected_with_their_position(change):
-    (error,) = _mutes.validate([{**MUTE, **change}])
+    mutes, (error,) = usable([{**MUTE, **change}, MUTE])
+    assert mutes == [MUTE]
     assert error.startswith(f"p2p_muted_findings[0].{next(iter(change))}: ")
 
 
@@ -70,5 +75,10 @@ def test_a_mute_can_name_a_cause(change):
 
 @pytest.mark.parametrize("cause", ["ful", "", [], "STALE_LOCK"])
 def test_a_wrong_cause_is_rejected_and_does_not_mute_the_whole_code(cause):
-    (error,) = _mutes.validate([{**MUTE, "code": "DISK_LOW", "cause": cause}])
+    mutes, (error,) = usable([{**MUTE, "code": "DISK_LOW", "cause": cause}])
+    assert mutes == []
     assert error.startswith("p2p_muted_findings[0].cause: ")
+
+
+def test_a_single_mute_needs_no_list():
+    assert usable(MUTE) == ([MUTE], [])

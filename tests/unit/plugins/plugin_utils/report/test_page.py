@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 
 import markdown_it
 import pytest
@@ -220,6 +221,8 @@ def browse(tmp_path):
     """Open a page in Chromium, and return its content after scripts have run and the browser's errors."""
     if not shutil.which("chromium"):
         pytest.skip("there is no chromium")
+    if sys.platform == "linux" and not os.path.exists("/proc/self"):
+        pytest.skip("chromium for Linux needs /proc")
     options = (
         "--headless --no-sandbox --disable-gpu --no-first-run --disable-background-networking"
         " --disable-component-update --disable-sync --allow-file-access-from-files --enable-logging=stderr"
