@@ -63,7 +63,7 @@ STAGES: dict[StageName, Stage] = {
     "Verify": Stage("verifying", "verified", observes=True, verifies=True),
     "Finish the task": Stage("finishing", ""),
     "Report": Stage("reporting", ""),
-    "Wait for jobs": Stage("waiting", ""),
+    "Wait for jobs": Stage("jobs", ""),
     "Pause or resume the runs": Stage("querying the voters", ""),
     "Pack the files of a run for support": Stage("packing", ""),
     "Show the status": Stage("observing", ""),

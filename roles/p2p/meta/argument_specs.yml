@@ -108,7 +108,8 @@ argument_specs:
             waits up to O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart)
             restarts it anyway.
           - V(keep_trainings) gives up the self-play games in progress, and treats all other jobs like V(wait). GPU
-            workers run self-play nearly all the time, so repairs and updates need it.
+            workers run self-play nearly all the time, so it is the default of the playbooks C(setup), C(update),
+            C(restart) and C(uninstall).
           - A failover, a rollback, and the repair of a node that is down, hung or cut off only wait for processes that
             they would kill. The plan lists the results that they give up.
         type: str
@@ -118,6 +119,8 @@ argument_specs:
         description:
           - How many seconds a run waits for jobs to finish. The nodes that were busy at its start share this time.
             With V(0), it skips a busy node at once.
+          - The playbooks C(setup), C(update), C(restart) and C(uninstall) only wait if you set this, for example to
+            V(6h). They then hold no lease, and make an ordinary run on each node that becomes free.
         type: float
         default: 600
       p2p_lost_after:
