@@ -1,4 +1,11 @@
 ---
+minor_changes:
+  - "``report.json`` has the kind of each change in ``change_kinds``. Changes that a playbook passes to the filter ``cluster_report`` have no
+    kind, so ``cluster_report_lines`` prints them in full."
+  - node_info - return the kind of each failed request in ``health_error_kind``, and in ``error_kind`` of the views and candidates. The diagnosis
+    reads these instead of the messages, and treats an error without a kind as unknown.
+  - A disk without a free inode is the severe cause ``DISK_LOW.no_inodes``.
 bugfixes:
+  - A minor finding, such as a disk at 86%, is no longer blamed for a failed start, and no longer replaces a severe finding in the output.
   - If a node is on Tailscale but the hosts file lacks its ``tailscale_ip``, the run that writes the address also uses it. The node no longer
     counts as not on Tailscale, and no longer advertises a public address that NAT blocks.

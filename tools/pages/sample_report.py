@@ -70,6 +70,7 @@ def _probe(observer: str, address: str, hosts: Data) -> Data:
         "milliseconds": float(latency) if responds else None,
         "tries": 1 if responds else 3,
         "error": None if responds else f"{address}: timed out",
+        "error_kind": None if responds else "timed_out",
     }
 
 

@@ -27,7 +27,7 @@ import typing as t
 
 from .._node import files, listeners, secrets
 from .._node.address import join_host_port, kind, split_host_port
-from .view import Json, RawSample, SampleRound, reduce_sample
+from .view import ErrorKind, Json, RawSample, SampleRound, reduce_sample
 
 DEFAULT_PORT = 8770
 # RingRift's `/status` is 40 kB or more. A response above this limit does not come from an orchestrator.
@@ -47,10 +47,19 @@ _REFUSAL_ERRNOS = (errno.ECONNREFUSED, errno.EHOSTUNREACH, errno.ENETUNREACH)
 
 # A response is `(HTTP status, body, error)`.
 HttpResponse = t.Tuple[t.Optional[int], t.Optional[Json], t.Optional[str]]
-# This adds the time of the response in epoch seconds, by the server's clock.
-_TimedResponse = t.Tuple[t.Optional[int], t.Optional[Json], t.Optional[str], t.Optional[float]]
 # This maps each node to its `host:port` addresses.
 Endpoints = t.Mapping[str, t.Sequence[str]]
+
+
+class Response(t.NamedTuple):
+    """The result of a request. It begins with the fields of `HttpResponse`."""
+
+    status: int | None
+    body: Json | None
+    error: str | None = None
+    error_kind: ErrorKind | None = None
+    # The time of the response in epoch seconds, by the server's clock.
+    clock: float | None = None
 
 
 def validate_endpoints(endpoints: t.Mapping[str, object]) -> list[str]:
@@ -179,7 +188,7 @@ def _request(
     headers: t.Mapping[str, str],
     body: bytes | None = None,
     sock: socket.socket | None = None,
-) -> _TimedResponse:
+) -> Response:
     deadline = time.monotonic() + timeout
     status, clock = None, None
     try:
@@ -194,19 +203,32 @@ def _request(
             raise ValueError(f"the response is larger than the limit of {MAXIMUM_BODY} bytes")
         decoded = json.loads(content or b"null")
     except (json.JSONDecodeError, UnicodeDecodeError):
-        return status, None, f"{address}: responded with status {status}, but not with JSON", clock
+        return _rejected(address, status, None, ", but not with JSON", clock)
     # A RecursionError means that the JSON is nested too deeply.
     except (OSError, ValueError, http.client.HTTPException, RecursionError) as error:
-        return status, None, f"{address}: {str(error) or type(error).__name__}", clock
+        return Response(status, None, f"{address}: {str(error) or type(error).__name__}", _kind_of(error), clock)
     finally:
         if sock is not None:
             sock.close()
     if not isinstance(decoded, dict):
-        return status, None, f"{address}: responded with status {status}, but not with a JSON object", clock
+        return _rejected(address, status, None, ", but not with a JSON object", clock)
     if status >= 500 and isinstance(decoded.get("error"), str):
         reason = secrets.mask_text(decoded["error"])[:300]
-        return status, decoded, f"{address}: responded with status {status}: {reason}", clock
-    return status, decoded, f"{address}: responded with status {status}" if status >= 400 else None, clock
+        return _rejected(address, status, decoded, f": {reason}", clock)
+    return _rejected(address, status, decoded, "", clock) if status >= 400 else Response(status, decoded, clock=clock)
+
+
+def _rejected(address: str, status: int | None, body: Json | None, detail: str, clock: float | None) -> Response:
+    """Return the result for a response that has arrived, but is unusable."""
+    error_kind: ErrorKind = "server_error" if status and status >= 500 else "other"
+    return Response(status, body, f"{address}: responded with status {status}{detail}", error_kind, clock)
+
+
+def _kind_of(error: Exception) -> ErrorKind:
+    # Before Python 3.10, a socket's own timeout is no TimeoutError.
+    if isinstance(error, (socket.timeout, TimeoutError)):
+        return "timed_out"
+    return "port_closed" if isinstance(error, ConnectionRefusedError) else "other"
 
 
 def _epoch_seconds(date: str | None) -> float | None:
@@ -218,9 +240,10 @@ def _epoch_seconds(date: str | None) -> float | None:
         return None
 
 
-def _get(address: str, path: str, timeout: float) -> _TimedResponse:
+def get(address: str, path: str, timeout: float) -> Response:
+    """Send a GET request. `timeout` covers the name lookup, the connection and the whole response."""
     response = _request("GET", address, path, timeout, _JSON_HEADERS)
-    token = read_token(secrets.TOKEN_FILE) if response[0] == 401 and _is_own(address) else None
+    token = read_token(secrets.TOKEN_FILE) if response.status == 401 and _is_own(address) else None
     if token is None or listeners.untrusted_users(split_host_port(address, DEFAULT_PORT)[1]) != set():
         return response
     return _request("GET", address, path, timeout, {**_JSON_HEADERS, "Authorization": f"Bearer {token}"})
@@ -243,8 +266,8 @@ def _is_own(address: str) -> bool:
 
 
 def get_json(address: str, path: str, timeout: float) -> HttpResponse:
-    """Send a GET request. `timeout` covers the name lookup, the connection and the whole response."""
-    return _get(address, path, timeout)[:3]
+    """Send a GET request, for a caller that needs neither the kind of an error nor the server's clock."""
+    return get(address, path, timeout)[:3]
 
 
 def post_json(address: str, path: str, body: object, timeout: float, token: str | None = None) -> HttpResponse:
@@ -282,8 +305,8 @@ class ConnectResult(t.NamedTuple):
     error: str | None = None
     # The connection was refused, or there is no route. A timeout does not count as a refusal.
     refused: bool = False
-    # A machine has responded with the refusal. A missing route does not show that nothing listens there.
-    is_port_closed: bool = False
+    # Of the refusals, only `port_closed` shows that nothing listens there. A missing route does not.
+    error_kind: ErrorKind | None = None
 
 
 def try_connect(address: str, timeout: float) -> ConnectResult:
@@ -313,15 +336,14 @@ def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResu
         sock = _connect(address, time.monotonic() + timeout)
     except (OSError, ValueError) as error:
         refused = isinstance(error, OSError) and error.errno in _REFUSAL_ERRNOS
-        is_port_closed = isinstance(error, ConnectionRefusedError)
-        return ConnectResult(False, f"{address}: {str(error) or type(error).__name__}", refused, is_port_closed), None
+        return ConnectResult(False, f"{address}: {str(error) or type(error).__name__}", refused, _kind_of(error)), None
     if not keep:
         sock.close()
     return ConnectResult(True), sock
 
 
-def identify(address: str, timeout: float, is_upstream: bool) -> tuple[ConnectResult, float, Json | None, str | None]:
-    """Query an orchestrator's name and time. Return the connection result, the connect time, the body and the error.
+def identify(address: str, timeout: float, is_upstream: bool) -> tuple[ConnectResult, float, Response]:
+    """Query an orchestrator's name and time. Return the connection result, the connect time and the response.
 
     `is_upstream` says that it is probably RingRift's. Then `/health` is only requested if it lacks a cheaper route.
     """
@@ -329,15 +351,15 @@ def identify(address: str, timeout: float, is_upstream: bool) -> tuple[ConnectRe
     connection, sock = _open(address, timeout, keep=True)
     connect_seconds = time.monotonic() - started
     if sock is None:
-        return connection, connect_seconds, None, connection.error
+        return connection, connect_seconds, Response(None, None, connection.error, connection.error_kind)
     remaining = max(0.1, timeout - connect_seconds)
     path = _UPSTREAM_IDENTITY_PATH if is_upstream else "/health"
-    status, body, error, _clock = _request("GET", address, path, remaining, _JSON_HEADERS, sock=sock)
-    is_complete = error is None and {"node_id", "timestamp"} <= (body or {}).keys()
-    if is_upstream and status is not None and not is_complete:
+    response = _request("GET", address, path, remaining, _JSON_HEADERS, sock=sock)
+    is_complete = response.error is None and {"node_id", "timestamp"} <= (response.body or {}).keys()
+    if is_upstream and response.status is not None and not is_complete:
         # It gets the same time again, so that the first request can't make a slow node look dead.
-        _status, body, error, _clock = _request("GET", address, "/health", remaining, _JSON_HEADERS)
-    return connection, connect_seconds, body, error
+        response = _request("GET", address, "/health", remaining, _JSON_HEADERS)
+    return connection, connect_seconds, response
 
 
 def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic) -> RawSample:
@@ -346,26 +368,31 @@ def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], 
     `/status` has everything that a view needs, so `/health` is only requested if `/status` returns an error, or if it
     may be outdated: RingRift's orchestrator caches it for 5 s, which prolongs a follower's short gaps without a leader.
     """
-    errors = []
+    sample: RawSample = {"time": 0.0, "clock": None, "status": None, "health": None, "error": None, "error_kind": None}
+    errors, kinds = [], []
     for address in addresses:
-        code, status, error, clock = _get(address, "/status", timeout)
-        if error is None:
-            sample: RawSample = {"time": now(), "clock": clock, "status": status, "health": None, "error": None}
+        status = get(address, "/status", timeout)
+        if status.error is None:
+            sample = {**sample, "time": now(), "clock": status.clock, "status": status.body}
             facts = reduce_sample(sample)
             if facts["role"] == "follower" and facts["leader_id"] is None and facts["voting"] is None:
-                _code, health, error = get_json(address, "/health", min(timeout, _LEADER_QUERY_TIMEOUT))
-                sample["health"] = None if error else health
+                health = get(address, "/health", min(timeout, _LEADER_QUERY_TIMEOUT))
+                sample["health"] = None if health.error else health.body
             return sample
-        errors.append(f"/status of {error}")
+        errors.append(f"/status of {status.error}")
+        kinds.append(status.error_kind)
         # There was no response at all. Requesting `/health` would take more time, while the samples of other nodes age.
-        if code is None:
+        if status.status is None:
             continue
-        _code, health, error, clock = _get(address, "/health", timeout)
-        if error is None:
-            return {"time": now(), "clock": clock, "status": None, "health": health, "error": errors[-1]}
-        errors.append(f"/health of {error}")
-    message = "; ".join(errors) or "no address known"
-    return {"time": now(), "clock": None, "status": None, "health": None, "error": message}
+        health = get(address, "/health", timeout)
+        if health.error is None:
+            sample["error"], sample["error_kind"] = errors[-1], status.error_kind
+            return {**sample, "time": now(), "clock": health.clock, "health": health.body}
+        errors.append(f"/health of {health.error}")
+        kinds.append(health.error_kind)
+    # A process may be blocked at one address, whatever has happened at the others.
+    sample["error_kind"] = "timed_out" if "timed_out" in kinds else kinds[-1] if kinds else "other"
+    return {**sample, "time": now(), "error": "; ".join(errors) or "no address known"}
 
 
 def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> SampleRound:

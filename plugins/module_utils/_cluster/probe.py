@@ -52,6 +52,7 @@ class CandidateResult(t.TypedDict):
     milliseconds: float | None
     tries: int
     error: str | None
+    error_kind: views.ErrorKind | None
 
 
 class WatchGroup:
@@ -274,6 +275,7 @@ class NodeReport(t.NamedTuple):
     queue: work_queue.WorkQueue | None = None
     condition: self_report.SelfReport | None = None
     models: dict[str, float] | None = None
+    health_error_kind: views.ErrorKind | None = None
 
 
 def clock_offset(offsets: t.Iterable[float | None]) -> float | None:
@@ -364,11 +366,11 @@ def sample_view(
         watch.group.unresponsive.add(watch.observer)
     view = build_view(watch, samples)
     health: Json | None = None
-    health_error = samples[-1]["error"]
+    health_error, health_error_kind = samples[-1]["error"], samples[-1]["error_kind"]
     # For an unresponsive node, sampling has already tried `/health` where that could help. Another request would only
     # cost time.
     if view["answers"] or any(sample["answers"] for sample in samples[-MIN_FAILED_SAMPLES:]):
-        _code, health, health_error = http.get_json(node_address, "/health", SAMPLE_TIMEOUT)
+        _code, health, health_error, health_error_kind, _clock = http.get(node_address, "/health", SAMPLE_TIMEOUT)
         health = health if health_error is None else None
     forced = bool(status["forced_leader_override"]) if "forced_leader_override" in status else None
     unexpected = {name: _peer_address(status, name) for name in watch.live - watch.expected if watch.expected}
@@ -399,6 +401,7 @@ def sample_view(
         queue,
         condition,
         models,
+        health_error_kind,
     )
 
 
@@ -412,7 +415,7 @@ def build_view(watch: ObserverWatch, samples: t.Sequence[Sample]) -> View:
     has_wrong_name = bool(names) and names[-1] != watch.observer
     if has_wrong_name or view["samples"] <= 2 * view["failures"]:
         return view
-    return {**view, "answers": True, "error": None}
+    return {**view, "answers": True, "error": None, "error_kind": None}
 
 
 def _peer_address(status: Json, name: str) -> str:
@@ -429,11 +432,11 @@ def probe_candidate(candidate: str, timeout: float, is_upstream: bool = False) -
     Returns the result, and how far this node's clock is ahead of the candidate's.
     """
     started = time.time()
-    connection, connect_seconds, health, error = http.identify(candidate, timeout, is_upstream)
+    connection, connect_seconds, response = http.identify(candidate, timeout, is_upstream)
     before, after = started + connect_seconds, time.time()
-    body = health or {}
+    body, error, error_kind = response.body or {}, response.error, response.error_kind
     if error is None and not isinstance(body.get("node_id"), str):
-        error = f"{candidate}: responds, but is not an orchestrator"
+        error, error_kind = f"{candidate}: responds, but is not an orchestrator", "other"
     peer_time = views.epoch_seconds(body.get("timestamp")) if error is None else None
     result: CandidateResult = {
         "tcp": connection.opened,
@@ -443,6 +446,7 @@ def probe_candidate(candidate: str, timeout: float, is_upstream: bool = False) -
         "milliseconds": round(connect_seconds * 1000.0, 1) if connection.opened else None,
         "tries": 1,
         "error": error,
+        "error_kind": error_kind,
     }
     return result, None if peer_time is None else (before + after) / 2.0 - peer_time
 

@@ -19,6 +19,9 @@ from datetime import datetime, timezone
 from .heartbeats import MAX_CLOCK_SKEW, RECENT_HEARTBEAT_SECONDS, HeartbeatTracker
 
 Json = t.Dict[str, t.Any]
+# Why a request has failed. Decisions read this, and never the message. Beside a message, None means unknown.
+# `port_closed` is a refusal by the machine, and `server_error` is an HTTP status of 500 or more.
+ErrorKind = t.Literal["timed_out", "port_closed", "server_error", "other"]
 
 
 @t.final
@@ -31,6 +34,7 @@ class RawSample(t.TypedDict):
     status: Json | None
     health: Json | None
     error: str | None
+    error_kind: ErrorKind | None
     # Epoch seconds on the responding node's clock, if it reports them.
     clock: float | None
 
@@ -69,6 +73,7 @@ class Sample(NodeFacts):
     clock: float | None
     answers: bool
     error: str | None
+    error_kind: ErrorKind | None
     node_id: str | None
     # The last heartbeat of each peer, in epoch seconds.
     peers: dict[str, float | None] | None
@@ -98,6 +103,7 @@ class View(NodeFacts):
     # Whether the node responded to the newest request, under the right name.
     answers: bool
     error: str | None
+    error_kind: ErrorKind | None
     # The name in the newest response, if it is not the observer's.
     other_name: str | None
     # Whether it is a voter that has lost its election state.
@@ -302,6 +308,7 @@ def reduce_sample(sample: RawSample | Sample) -> Sample:
         "clock": sample.get("clock"),
         "answers": bool(status or health),
         "error": sample.get("error") or (None if status or health else "no answer"),
+        "error_kind": sample.get("error_kind"),
         "node_id": _text(status.get("node_id")) or _text(health.get("node_id")),
         "role": t.cast("Role | None", _text(status.get("role")) or _text(health.get("role"))),
         "leader_id": _first(map(_text, leaders)),
@@ -363,14 +370,16 @@ def view_from_samples(observer: str, samples: t.Sequence[RawSample | Sample]) ->
 
     responds = bool(reduced and reduced[-1]["answers"])
     error = reduced[-1]["error"] if reduced else "not sampled"
+    error_kind = reduced[-1].get("error_kind") if reduced else None
     name = _first(sample["node_id"] for sample in newest_first)
     other_name = name if responds and name != observer else None
     if other_name:
-        responds, error = False, f"responds under the name {other_name}"
+        responds, error, error_kind = False, f"responds under the name {other_name}", "other"
     return {
         "observer": observer,
         "answers": responds,
         "error": None if responds else error,
+        "error_kind": None if responds else error_kind,
         "other_name": other_name,
         "samples": len(reduced),
         "failures": len(reduced) - len(responses),

@@ -17,6 +17,8 @@ ChangeKind = t.Literal[
     # It only prepares or cleans up after another change.
     "routine",
     "other",
+    # An earlier release or a released filter has passed on only the sentence.
+    "unknown",
 ]  # fmt: skip
 
 
@@ -43,6 +45,18 @@ def kinds_of(done: t.Iterable[str]) -> list[KindOfChange]:
     """Return the kind of each sentence. A plain string is of the kind `other`."""
     changes = (line if isinstance(line, Change) else Change(line) for line in done)
     return [{"kind": change.kind, "subject": change.subject} for change in changes]
+
+
+def from_kinds(done: t.Sequence[object], kinds: object) -> list[Change]:
+    """Return the sentences with the result of `kinds_of`. If that is missing or invalid, a sentence is `unknown`."""
+    entries = kinds if isinstance(kinds, (list, tuple)) and len(kinds) == len(done) else [None] * len(done)
+    changes = []
+    for line, entry in zip(done, entries):
+        if isinstance(entry, t.Mapping) and entry.get("kind") in t.get_args(ChangeKind):
+            changes.append(Change(str(line), entry["kind"], str(entry["subject"]) if entry.get("subject") else None))
+        else:
+            changes.append(Change(str(line), "unknown"))
+    return changes
 
 
 def with_kinds(result: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

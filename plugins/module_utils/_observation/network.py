@@ -82,10 +82,12 @@ def _query_other_node(
     attempts = _connect_until_open(addresses)
     report = _sample_other_node(attempts, watch, node.parameters.get("read_queue", True))
     # A machine that is off would only let more attempts time out.
-    is_machine_up = any(attempt.opened or attempt.is_port_closed for attempt in attempts.values())
+    is_machine_up = any(attempt.opened or attempt.error_kind == "port_closed" for attempt in attempts.values())
     if is_machine_up and not (report and report.view["answers"]):
         latest = _connect_until_open(addresses).values()
-        if all(attempt.refused for attempt in latest) and any(attempt.is_port_closed for attempt in latest):
+        if all(attempt.refused for attempt in latest) and any(
+            attempt.error_kind == "port_closed" for attempt in latest
+        ):
             node.observation["not_listening"].append(name)
     return report
 
@@ -136,6 +138,7 @@ def collect_results(node: ObservedNode) -> None:
             report.health_error if report else node.errors.get("view") or "not queried in time"
         )
         if report:
+            observation["health_error_kind"] = report.health_error_kind
             observation["view"], observation["unexpected"] = report.view, report.unexpected
             observation["health"] = _health_fields(report.health) if report.health else None
             observation["status_error"], observation["forced_leader"] = report.status_error, report.forced_leader

@@ -14,7 +14,7 @@ import typing as t
 from .._cluster.pause import Pause
 from .._cluster.probe import CandidateResult
 from .._cluster.self_report import SelfReport
-from .._cluster.view import Role, View
+from .._cluster.view import ErrorKind, Role, View
 from .._cluster.work_queue import WorkQueue
 from .._locks.evaluation import LockReport
 from .._node.files import FileState
@@ -566,6 +566,7 @@ class Observation(t.TypedDict):
     not_listening: list[str]
     health: Health | None
     health_error: str | None
+    health_error_kind: ErrorKind | None
     # This is the reason why `/status` could not be read although `/health` could.
     status_error: str | None
     port_owner: PortOwner | None

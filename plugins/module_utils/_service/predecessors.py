@@ -18,7 +18,7 @@ import time
 from .._generation.managed_files import SUPERVISORS
 from .._node import command, files, formats, procfs
 from .._starts import processes
-from .._starts.watchdog_detection import Watchdog, describe
+from .._starts.watchdog_detection import Watchdog, describe_change
 from . import job_scopes, local_processes, watchdogs
 from .dependents import ProcessTable
 from .local_node import LocalNode
@@ -107,7 +107,7 @@ class Predecessors:
         changes = self._local.watchdogs.replace_supervisors(survey, is_original)
         with contextlib.suppress(FileNotFoundError):
             files.remove(self._path)
-        done += [f"replaced {describe(change.watchdog)}" for change in changes]
+        done += [describe_change("replaced", change.watchdog) for change in changes]
         obstacles = [obstacle for each in surveys for obstacle in each.obstacles]
         return done + [f"its supervisor still runs, and may start it again: {obstacle}" for obstacle in obstacles]
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._node.changes import Change, from_kinds, kinds_of
 from ...module_utils._service.operation import GuardResult
 from . import _failure_causes
 from ._command import Command
@@ -95,13 +96,16 @@ def _output(result: TaskResult) -> tuple[str, str]:
 
 def step_from_result(node: str, name: StepName, result: RestartResult | ConfigResult | t.Mapping[str, t.Any]) -> Step:
     """Describe what a module did, from its result."""
-    done = [str(change) for change in result.get("done") or []]
+    lines = list(t.cast("t.Iterable[str]", result.get("done") or []))
+    # A module whose changes are all of the kind `other` returns no kinds.
+    done = from_kinds(lines, result.get("done_kinds") or kinds_of(lines))
     if name in COMMAND_DESCRIPTIONS and result.get("changed") and not result.get("failed"):
-        done = [COMMAND_DESCRIPTIONS[name]]
+        done = [Change(COMMAND_DESCRIPTIONS[name])]
     return {
         "node": str(result.get("done_on") or node),
         "act": name,
-        "done": done,
+        "done": [str(change) for change in done],
+        "done_kinds": kinds_of(done),
         "failed": failure_reason(t.cast(TaskResult, result)) if result.get("failed") else None,
         "changed": bool(result.get("changed")),
         "guard": t.cast(GuardResult, dict(guard)) if isinstance(guard := result.get("guard"), t.Mapping) else None,
@@ -135,17 +139,19 @@ def nodes_with_lasting_changes(steps: t.Iterable[Step]) -> list[str]:
     return sorted(name for name, changed in is_changed.items() if changed)
 
 
-def changes_by_node(steps: t.Sequence[Step]) -> dict[str, list[str]]:
+def changes_by_node(steps: t.Sequence[Step]) -> dict[str, list[Change]]:
     """Return `{node or "controller": [what was done]}`, including failed steps that had already changed something.
 
     A rollback that was cancelled is omitted.
     """
-    lines_by_node: dict[str, list[str]] = {}
+    lines_by_node: dict[str, list[Change]] = {}
     reapplied = {step["node"] for step in steps if step["act"] == "gone_forward" and step["changed"]}
     for step in steps:
         if step["node"] in reapplied and step["act"] in ("rolled_back", "gone_forward"):
             continue
-        lines = list(step["done"]) + ([f"failed: {step['failed']}"] if step["failed"] and step["changed"] else [])
+        lines = from_kinds(step["done"], step["done_kinds"])
+        if step["failed"] and step["changed"]:
+            lines.append(Change(f"failed: {step['failed']}"))
         node_lines = lines_by_node.setdefault(step["node"], [])
         node_lines += [line for line in lines if line not in node_lines]
     return {node: lines for node, lines in sorted(lines_by_node.items()) if lines}

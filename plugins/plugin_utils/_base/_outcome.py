@@ -9,6 +9,7 @@ import dataclasses
 import enum
 import typing as t
 
+from ...module_utils._node.changes import KindOfChange
 from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import GuardResult, ProcessIdentity
 from ._task_results import ConfigResult, RestartResult, TaskResult
@@ -44,6 +45,7 @@ class Step(t.TypedDict):
     act: StepName
     # One sentence for each change.
     done: list[str]
+    done_kinds: list[KindOfChange]
     # Why it failed.
     failed: str | None
     changed: bool

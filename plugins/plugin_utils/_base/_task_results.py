@@ -14,6 +14,7 @@ from ...module_utils._cluster.lease import LeaseAction
 from ...module_utils._cluster.pause import Pause
 from ...module_utils._cluster.view import NodeState
 from ...module_utils._generation.store import ChangedFile, OptionalResultKeys
+from ...module_utils._node.changes import KindOfChange
 from ...module_utils._observation.schema import Observation
 from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import RestartStep, ServiceResult
@@ -33,6 +34,7 @@ class TaskResult(t.TypedDict, total=False):
     diff: object
     # One sentence for each change, and where the changes were made if that is not the task's host.
     done: list[str]
+    done_kinds: list[KindOfChange]
     done_on: str
     # Ansible returns these if a module crashes.
     rc: int | None

@@ -13,7 +13,7 @@ import typing as t
 from ...module_utils._cluster.view import ClusterState
 from ...module_utils._observation.schema import Observation
 from .._findings import _catalogue, _findings
-from .._findings._catalogue import Code, Trait
+from .._findings._catalogue import Cause, Code, Trait
 from .._findings._findings import Finding
 from .._node_files import _paths
 from .._observation import _failure_detector
@@ -126,7 +126,7 @@ def _has_urgent_drift(observation: Observation, target: NodeTarget) -> bool:
 
 
 def required_work(
-    findings: t.Iterable[Finding],
+    findings: t.Sequence[Finding],
     codes: t.Mapping[str, t.Collection[Code]],
     observations: t.Mapping[str, Observation],
     scope: t.Container[str],
@@ -167,7 +167,7 @@ def required_work(
     # A stale lock may be the only cause, because root can write to reserved disk space that does not count as free.
     not_joining |= {node for node in failing if "STALE_LOCK" not in codes[node]}
     stuck = {node for node in not_joining if _failure_detector.has_full_disk(observations[node])}
-    stuck |= {node for node in observations if _restart_is_futile(codes[node])}
+    stuck |= _nodes_with_futile_restart(findings)
     configure, restart, down, forced = (nodes - stuck for nodes in (configure, restart, down, forced))
     return {
         "configure": sorted(configure),
@@ -177,24 +177,30 @@ def required_work(
     }
 
 
-def _restart_is_futile(codes: t.Collection[Code]) -> bool:
+def _nodes_with_futile_restart(findings: t.Iterable[Finding]) -> set[str]:
+    causes: dict[str, set[Cause]] = {}
+    for finding in findings:
+        if finding["node"]:
+            causes.setdefault(finding["node"], set()).add(finding["cause_name"])
+    return {node for node in causes if _restart_is_futile(causes[node])}
+
+
+def _restart_is_futile(causes: t.Collection[Cause]) -> bool:
     """Return whether an operator has to intervene before the node can join, however it is configured."""
+    codes = set(map(_catalogue.code_of, causes))
     if "PORT_TAKEN" in codes:
         return True
     # With other seeds or a relay, the node may join over public addresses.
     cut_off = "NOT_CONNECTED" in codes and Trait.JOINING.codes.isdisjoint(codes)
-    blocking = Trait.PREVENTS_JOINING.codes.intersection(codes)
+    blocking = map(_catalogue.code_of, filter(_catalogue.prevents_joining, causes))
     return cut_off and any(_catalogue.CATALOGUE[code].symptom_of == "tailscale" for code in blocking)
 
 
 def without_futile_repairs(findings: t.Sequence[Finding]) -> list[Finding]:
     """Return the findings without the promise of a repair for nodes that a restart would not bring back."""
-    codes: dict[str | None, set[Code]] = {}
+    futile, updated = _nodes_with_futile_restart(findings), []
     for finding in findings:
-        codes.setdefault(finding["node"], set()).add(finding["code"])
-    updated = []
-    for finding in findings:
-        if finding["repair"] in ("restart", "configure") and _restart_is_futile(codes[finding["node"]]):
+        if finding["repair"] in ("restart", "configure") and finding["node"] in futile:
             finding = _findings.with_obstacle(finding, "restart_is_futile")
         updated.append(finding)
     return updated

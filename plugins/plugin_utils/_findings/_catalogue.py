@@ -75,4 +75,4 @@ def causes_of(code: Code) -> list[Cause]:
 
 def prevents_joining(cause: Cause) -> bool:
     """Return whether a cause keeps a disconnected node so, however often it is restarted."""
-    return code_of(cause) in Trait.PREVENTS_JOINING.codes or CAUSES[cause].prevents_joining
+    return CAUSES[cause].prevents_joining

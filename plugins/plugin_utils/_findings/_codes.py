@@ -36,7 +36,10 @@ RepairKind = t.Literal["locks", "seeds", "gpu_roles", "relays", "restart", "othe
 
 
 class Trait(enum.Flag):
-    """What follows from a finding for the order of findings, for repairs, and for deciding that it is resolved."""
+    """What follows from a finding for the order of findings, for repairs, and for deciding that it is resolved.
+
+    A trait holds for every cause of a code. Behaviour that differs between causes is a field of `Entry`.
+    """
 
     CAUSE = enum.auto()  # It leads to other findings.
     CONSEQUENCE = enum.auto()  # It follows from other findings.
@@ -47,7 +50,6 @@ class Trait(enum.Flag):
     NO_GRACE = enum.auto()  # It justifies the restart of a process that is still joining.
     RECOVERABLE = enum.auto()  # Its repair brings the node back.
     DELAYS_JOINING = enum.auto()  # A node that has just started joins late or never, so runs don't wait for it.
-    PREVENTS_JOINING = enum.auto()  # A disconnected node stays so, however often it is restarted.
     QUORUM = enum.auto()  # It is resolved when the cluster can lose a voter.
     LEADERSHIP = enum.auto()  # Its node may be an unmanaged leader. Its resolution needs an agreed leader.
     NO_SINGLE_LEADER = enum.auto()  # Unless a run repairs it, the cluster stays without a single leader.
@@ -96,7 +98,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "COORDINATOR_ENV": CodeEntry(Trait.CAUSE | Trait.SECOND_LEADER, tag="gpu_roles"),
     "CRASH_RECOVERED": CodeEntry(probes=("journal",)),
     "DESCRIPTORS_LOW": CodeEntry(Trait.CAUSE | Trait.NEEDS_CONNECTION),
-    "DISK_LOW": CodeEntry(Trait.CAUSE | Trait.PREVENTS_JOINING, probes=("disk",)),
+    "DISK_LOW": CodeEntry(Trait.CAUSE, probes=("disk",)),
     "DUPLICATE_PROCESS": CodeEntry(Trait.CAUSE | Trait.NO_GRACE, probes=("processes", "daemons")),
     "ENGINE_UNSAFE": CodeEntry(Trait.CAUSE),
     "FILE_BY_HAND": CodeEntry(probes=()),
@@ -109,7 +111,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "HANG_RECOVERED": CodeEntry(),
     "HOSTS_FILE_OLDER": CodeEntry(Trait.CAUSE),
     "HOSTS_FILE_SPREADING": CodeEntry(Trait.CAUSE | Trait.NEEDS_ALL_NODES),
-    "IMPORTS_BROKEN": CodeEntry(Trait.CAUSE | Trait.DELAYS_JOINING | Trait.PREVENTS_JOINING, symptom_of="service"),
+    "IMPORTS_BROKEN": CodeEntry(Trait.CAUSE | Trait.DELAYS_JOINING, symptom_of="service"),
     "KEEPER_OUTDATED": CodeEntry(),
     "LEADER_ASTRAY": CodeEntry(Trait.CONSEQUENCE | Trait.NEEDS_RESTART | Trait.SECOND_LEADER | Trait.LEADERSHIP),
     "LEADER_DISAGREEMENT": CodeEntry(Trait.CONSEQUENCE | Trait.NO_SINGLE_LEADER | Trait.LEADERSHIP),
@@ -137,15 +139,15 @@ CATALOGUE: dict[Code, CodeEntry] = {
     ),
     "OBSERVATION_INVALID": CodeEntry(Trait.CAUSE | Trait.NO_ACCESS),
     "OVERLAY_DOWN": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
-    "OVERLAY_KEY_EXPIRED": CodeEntry(Trait.CAUSE | Trait.PREVENTS_JOINING, symptom_of="tailscale"),
+    "OVERLAY_KEY_EXPIRED": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
     "OVERLAY_KEY_EXPIRING": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
-    "OVERLAY_NOT_APPROVED": CodeEntry(Trait.CAUSE | Trait.PREVENTS_JOINING, symptom_of="tailscale"),
-    "OVERLAY_OFFLINE": CodeEntry(Trait.CAUSE | Trait.PREVENTS_JOINING, symptom_of="tailscale"),
-    "OVERLAY_STOPPED": CodeEntry(Trait.CAUSE | Trait.PREVENTS_JOINING, symptom_of="tailscale"),
+    "OVERLAY_NOT_APPROVED": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
+    "OVERLAY_OFFLINE": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
+    "OVERLAY_STOPPED": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
     "PAUSED": CodeEntry(Trait.CAUSE),
     "PIPELINE_MANAGER": CodeEntry(),
     "PORT_CLOSED": CodeEntry(Trait.CAUSE | Trait.NEEDS_CONNECTION | Trait.NEEDS_ALL_NODES),
-    "PORT_TAKEN": CodeEntry(Trait.CAUSE | Trait.PREVENTS_JOINING, symptom_of="service"),
+    "PORT_TAKEN": CodeEntry(Trait.CAUSE, symptom_of="service"),
     "PROBE_FAILED": CodeEntry(Trait.CAUSE | Trait.WORKLOAD),
     "QUORUM_AT_RISK": CodeEntry(Trait.CONSEQUENCE | Trait.QUORUM),
     "QUORUM_UNKNOWN": CodeEntry(Trait.CONSEQUENCE | Trait.QUORUM),
@@ -161,7 +163,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "SEEDS_NOT_LASTING": CodeEntry(),
     "SEEDS_OVERLAY_ONLY": CodeEntry(Trait.CAUSE | Trait.JOINING, tag="seeds"),
     "SEEDS_REFUSED": CodeEntry(Trait.CAUSE),
-    "SEEDS_UNREACHABLE": CodeEntry(Trait.JOINING | Trait.PREVENTS_JOINING, tag="seeds"),
+    "SEEDS_UNREACHABLE": CodeEntry(Trait.JOINING, tag="seeds"),
     "SEED_DEAD": CodeEntry(),
     "SERVICE_DOWN": CodeEntry(Trait.RECOVERABLE, symptom_of="service"),
     "SERVICE_HUNG": CodeEntry(Trait.CONSEQUENCE | Trait.NEEDS_RESTART | Trait.RECOVERABLE, symptom_of="service"),

@@ -57,7 +57,7 @@ class Entry(t.NamedTuple):
     waits: bool = False
     # It is a past event, so no action resolves it. A severe one is still shown, and is the next step while it is new.
     is_over: bool = False
-    # A disconnected node stays so, however often it is restarted.
+    # A disconnected node stays so, however often it is restarted. Only a severe cause can have this.
     prevents_joining: bool = False
 
 

@@ -10,7 +10,8 @@ import typing as t
 from ._entry import DIAGNOSE, RESTART_NODE, Entry, node_command
 
 Cause = t.Literal[
-    "DISK_LOW.almost_full", "DISK_LOW.full", "DISK_LOW.inodes", "DISK_LOW.read_only", "MEMORY_KILLS.killed",
+    "DISK_LOW.almost_full", "DISK_LOW.full", "DISK_LOW.inodes", "DISK_LOW.no_inodes",
+    "DISK_LOW.read_only", "MEMORY_KILLS.killed",
     "MEMORY_KILLS.leader_low", "DESCRIPTORS_LOW.near_limit", "DESCRIPTORS_LOW.exhausted", "DESCRIPTORS_LOW.leaked",
     "ZOMBIES.some", "ZOMBIES.many", "ZOMBIES.jobs_pile_up", "CLOCK_SKEW", "GPU_UNUSABLE.failed",
     "GPU_UNUSABLE.needs_reset", "GPU_UNUSABLE.no_driver", "GPU_UNUSABLE.fabric", "GPU_UNUSABLE.mig",
@@ -49,7 +50,7 @@ _GPU_FAILED = Entry(
 CAUSES: dict[Cause, Entry] = {
     "DISK_LOW.almost_full": _DISK,
     "DISK_LOW.full": _DISK._replace(
-        severity="high", summary="The orchestrator's disk is so full that it stops working"
+        severity="high", summary="The orchestrator's disk is so full that it stops working", prevents_joining=True
     ),
     "DISK_LOW.inodes": Entry(
         "medium",
@@ -57,11 +58,19 @@ CAUSES: dict[Cause, Entry] = {
         "Delete small files on the node.",
         first=node_command("df -i", "reads"),
     ),
+    "DISK_LOW.no_inodes": Entry(
+        "high",
+        "The orchestrator's disk has no inodes left, so it cannot create files",
+        "Delete small files on the node.",
+        first=node_command("df -i", "reads"),
+        prevents_joining=True,
+    ),
     "DISK_LOW.read_only": Entry(
         "high",
         "The orchestrator's storage is read-only",
         "Look for disk errors in the kernel's log. Mount the folder writable again, or replace the machine.",
         first=node_command("dmesg --level=err,crit", "reads"),
+        prevents_joining=True,
     ),
     "MEMORY_KILLS.killed": Entry(
         "medium",

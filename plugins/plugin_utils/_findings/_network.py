@@ -96,8 +96,9 @@ CAUSES: dict[Cause, Entry] = {
         "The node cannot reach any of its first six seeds",
         "`stabilize` gives the node seeds that similar nodes can reach.",
         repair="configure",
+        prevents_joining=True,
     ),
-    "SEEDS_UNREACHABLE.no_other_seeds": _NO_SEED,
+    "SEEDS_UNREACHABLE.no_other_seeds": _NO_SEED._replace(prevents_joining=True),
     "SEEDS_UNREACHABLE.timed_out": _NO_SEED._replace(
         severity="low", summary="The node is connected, but its probes of all seeds timed out"
     ),

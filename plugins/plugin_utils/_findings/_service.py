@@ -115,6 +115,7 @@ CAUSES: dict[Cause, Entry] = {
         "The orchestrator cannot listen while the port is taken. Runs do not stop that program, but RingRift's "
         "orchestrator or its unit may kill it at startup.",
         first=node_command("ss -ltnp", "reads"),
+        prevents_joining=True,
     ),
     "STARTING": Entry(
         "low",
@@ -142,21 +143,28 @@ CAUSES: dict[Cause, Entry] = {
         "The orchestrator cannot start because an import fails",
         "Install the missing package for the interpreter shown in the evidence.",
         first=node_command("env PIP_BREAK_SYSTEM_PACKAGES=1 <python> -m pip install <package>", "changes"),
+        prevents_joining=True,
     ),
     "IMPORTS_BROKEN.python_path": Entry(
         "high",
         "The orchestrator cannot find its own code",
         "`stabilize` starts the service with its code directory in PYTHONPATH.",
         repair="restart",
+        prevents_joining=True,
     ),
     "IMPORTS_BROKEN.missing_code": Entry(
-        "high", "Part of the orchestrator's own code is missing", "Restore or update it.", first=UPDATE
+        "high",
+        "Part of the orchestrator's own code is missing",
+        "Restore or update it.",
+        first=UPDATE,
+        prevents_joining=True,
     ),
     "IMPORTS_BROKEN.bug": Entry(
         "high",
         "The orchestrator's code is broken, so it cannot start",
         "Update it to a revision that works, or add `-e orchestrator_revision=<commit>` for an earlier one.",
         first=UPDATE,
+        prevents_joining=True,
     ),
     "IMPORTS_BROKEN.virtual_environment": Entry(
         "high",
@@ -164,6 +172,7 @@ CAUSES: dict[Cause, Entry] = {
         "List its packages with the command. Then move the folder aside, create it again with `python3 -m venv`, and "
         "install them.",
         first=node_command("find <venv>/lib -maxdepth 3 -name *.dist-info", "reads"),
+        prevents_joining=True,
     ),
     "START_LIMIT_HIT": Entry(
         "high",

@@ -70,8 +70,9 @@ CAUSES: dict[Cause, Entry] = {
         "Run `tailscale up` on the node.",
         "Someone ran `tailscale down`, perhaps on purpose. Ask before you reconnect it.",
         first=node_command("tailscale up", "changes"),
+        prevents_joining=True,
     ),
-    "OVERLAY_OFFLINE.no_control_server": _OFFLINE,
+    "OVERLAY_OFFLINE.no_control_server": _OFFLINE._replace(prevents_joining=True),
     "OVERLAY_OFFLINE.still_connected": _OFFLINE._replace(
         severity="medium", summary="Tailscale has lost its servers, so only existing connections work"
     ),
@@ -80,6 +81,7 @@ CAUSES: dict[Cause, Entry] = {
         "Tailscale does not finish starting, so it carries no traffic",
         "Fix what Tailscale reports, or restart its daemon. Restarting the orchestrator does not help.",
         first=_RESTART_TAILSCALE,
+        prevents_joining=True,
     ),
     "OVERLAY_OFFLINE.no_traffic": Entry(
         "high",
@@ -87,12 +89,14 @@ CAUSES: dict[Cause, Entry] = {
         "Fix what Tailscale reports. The command tests UDP and the relay servers. Restarting the orchestrator does not "
         "help.",
         first=node_command("tailscale netcheck", "reads"),
+        prevents_joining=True,
     ),
     "OVERLAY_OFFLINE.address_lost": Entry(
         "high",
         "Tailscale's network interface has lost its address, so it carries no traffic",
         "Restart Tailscale's daemon. Restarting the orchestrator does not help.",
         first=_RESTART_TAILSCALE,
+        prevents_joining=True,
     ),
     "OVERLAY_KEY_EXPIRED": Entry(
         "high",
@@ -101,6 +105,7 @@ CAUSES: dict[Cause, Entry] = {
         "If `tailscale up` requires the node's other flags, such as `--hostname`, run the command that it prints. A "
         "Tailscale admin can extend the key briefly without access to the node.",
         first=node_command("tailscale up --force-reauth --auth-key=<key>", "changes"),
+        prevents_joining=True,
     ),
     "OVERLAY_KEY_EXPIRING": Entry(
         "high",
@@ -115,5 +120,6 @@ CAUSES: dict[Cause, Entry] = {
         "Ask an admin to approve the machine in Tailscale's admin console. This cannot be done on the node.",
         "No admin has approved the machine yet.",
         first=node_command("tailscale status", "reads"),
+        prevents_joining=True,
     ),
 }

@@ -160,4 +160,4 @@ def has_only_selfplay(observation: Observation) -> bool:
 
 def health_route_fails(observation: Observation) -> bool:
     """Return whether the orchestrator has a status, but only a server error for its health."""
-    return responds(observation) and "responded with status 5" in (observation["health_error"] or "")
+    return responds(observation) and observation["health_error_kind"] == "server_error"

@@ -80,10 +80,14 @@ def stalled_for(name: str, observations: t.Mapping[str, Observation]) -> float |
     The result is None if it responds, or if it refuses connections or can't be reached. The kernel accepts connections
     for a blocked process, which carries on in its old role once it continues.
     """
-    views = [view for observation in observations.values() if (view := observation["others"].get(name))]
+    views = _views_of(name, observations)
     if not views or any(view["answers"] for view in views):
         return None
-    return max((view["window"] for view in views if "timed out" in (view["error"] or "")), default=None)
+    return max((view["window"] for view in views if view["error_kind"] == "timed_out"), default=None)
+
+
+def _views_of(name: str, observations: t.Mapping[str, Observation]) -> list[View]:
+    return [view for observation in observations.values() if (view := observation["others"].get(name))]
 
 
 def has_stopped(name: str, observations: t.Mapping[str, Observation], runs_here: bool | None) -> bool:
@@ -97,7 +101,9 @@ def has_stopped(name: str, observations: t.Mapping[str, Observation], runs_here:
     if runs_here is not None:
         return not runs_here
     is_refused = any(name in observation["not_listening"] for observation in observations.values())
-    return is_refused and stalled_for(name, observations) is None
+    # An error of an unknown kind may have been a timeout.
+    is_unknown = any(not view["answers"] and view["error_kind"] is None for view in _views_of(name, observations))
+    return is_refused and not is_unknown and stalled_for(name, observations) is None
 
 
 def quiet_for(name: str, observations: t.Mapping[str, Observation]) -> float | None:

@@ -231,7 +231,8 @@ def _steps(hosts: t.Iterable[str], hostvars: t.Any) -> list[Step]:
 
 def cluster_changes(hosts: t.Iterable[str], hostvars: Known) -> dict[str, list[str]]:
     """Describe what was done on each node and on the controller, from the registered results."""
-    return _changes.changes_by_node(_steps(hosts, hostvars))
+    changes = _changes.changes_by_node(_steps(hosts, hostvars))
+    return {node: [str(line) for line in lines] for node, lines in changes.items()}
 
 
 def cluster_events(hosts: t.Iterable[str], hostvars: Known, run: Known, summary: Known) -> list[Data]:

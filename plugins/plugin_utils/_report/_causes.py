@@ -26,7 +26,7 @@ _FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
 def _explains_missing_voter(finding: ReportedFinding) -> bool:
     """Return whether a voter's block replaces that of QUORUM_AT_RISK, if a run would repair the latter."""
-    return finding["code"] in ("SERVICE_DOWN", "IMPORTS_BROKEN") or CAUSES[finding["cause_name"]].prevents_joining
+    return finding["code"] == "SERVICE_DOWN" or CAUSES[finding["cause_name"]].prevents_joining
 
 
 def causes_and_symptoms(snapshot: ClusterSnapshot) -> tuple[list[FindingGroup], list[FindingGroup]]:

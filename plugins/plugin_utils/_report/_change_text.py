@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-import re
-
+from ...module_utils._node.changes import Change, ChangeKind
 from ...module_utils._service.operation import UNTRACKED_TRAINING
 from .._base import _text
 from .._base._changes import CONTROLLER
 from .._findings._catalogue import CATALOGUE, RepairKind
 from . import _console, _history
+from ._report import changes_of
 from ._types import Report
 
 # New files are described by the causes that they fix, and otherwise as a change of the startup.
@@ -24,53 +24,54 @@ FIXES: dict[RepairKind, str] = {
 }
 # The means are only shown for a node on which no purpose was reached.
 PURPOSES, MEANS = (UPDATED, *FIXES.values(), CLEARED_LOCKS, PROTECTED), (NEW_FILES, STARTED, RESTARTED)
-EDITED_SOURCE, KILLED_JOBS = "edited source code:", "killed running jobs:"
-KILLED_ORCHESTRATOR = "killed because it did not stop"
-# Shorter words for the usual steps, by how a step's sentence begins. An empty text leaves the step to the report.
-STEPS = {
-    r"(wrote|staged|reapplied) generation": NEW_FILES,
-    r"rolled back": "restored the previous files of",
-    r"reset /|moved into quarantine": CLEARED_LOCKS,
-    EDITED_SOURCE: "edited the seed lists in RingRift's source on",
-    r"cleared the former leader": "cleared the former leader on",
-    r"started (the keeper|a watcher)": PROTECTED,
-    r"replaced \w+ .*\(": "replaced the supervisor of",
-    r"pointed current to": "installed a release on",
-    r"started the orchestrator(?! with)": STARTED,
-    r"restarted the orchestrator": RESTARTED,
-    rf"{KILLED_JOBS} \d+ selfplay jobs?$": "gave up self-play games on",
-    r"resumed |unpacked release|fetched the next|discarded the staged|stopped the watcher|enabled the service": "",
+# Shorter words for the usual changes, in the order in which they are printed.
+WORDS: dict[ChangeKind, str] = {
+    "files_written": NEW_FILES,
+    "files_restored": "restored the previous files of",
+    "locks_cleared": CLEARED_LOCKS,
+    "source_edited": "edited the seed lists in RingRift's source on",
+    "leader_cleared": "cleared the former leader on",
+    "protected": PROTECTED,
+    "supervisor_replaced": "replaced the supervisor of",
+    "release_installed": "installed a release on",
+    "started": STARTED,
+    "restarted": RESTARTED,
+    "restarted_losing_model": RESTARTED,
+    "selfplay_killed": "gave up self-play games on",
 }
+ONLY_IN_REPORT: tuple[ChangeKind, ...] = ("routine", "watchdog_resumed")
+# A change of an unknown kind may have been harmful.
+NEVER_SHORTENED: tuple[ChangeKind, ...] = ("harmful", "unknown")
+ENDS_OF_PAUSE: tuple[ChangeKind, ...] = ("watchdog_resumed", "supervisor_replaced", "watchdog_disabled")
 
 
 def lines(report: Report) -> list[str]:
     """Return the changes of a run. Those that can't be reverted come first, and are never shortened."""
-    prominent, usual, others = [], [], []
-    for node, changes in report["changes"].items():
-        for change in map(_text.one_line, changes):
-            words = next((words for start, words in STEPS.items() if re.match(start, change)), None)
-            if UNTRACKED_TRAINING in change:
+    prominent, usual, others, edits = [], [], [], []
+    for node, changes in changes_of(report).items():
+        for change in changes:
+            if change.kind == "restarted_losing_model":
                 prominent.append((node, f"a training outlives the restart; {UNTRACKED_TRAINING}"))
-            if (change.startswith(KILLED_JOBS) and not words) or KILLED_ORCHESTRATOR in change:
-                prominent.append((node, change))
-            elif words == NEW_FILES:
+            if change.kind in NEVER_SHORTENED:
+                prominent.append((node, _text.one_line(change)))
+            elif change.kind == "files_written":
                 usual += [(node, fix) for fix in _fixes(report, node) or [NEW_FILES]]
-            elif words:
-                usual.append((node, words))
-            elif words is None and not _has_ended(change, changes):
-                others.append((node, change))
+            elif change.kind in WORDS:
+                usual.append((node, WORDS[change.kind]))
+            elif change.kind == "hosts_file_edited":
+                edits.append((node, _text.one_line(change)))
+            elif change.kind not in ONLY_IN_REPORT and not _has_ended(change, changes):
+                others.append((node, _text.one_line(change)))
     described = {node for node, words in usual if words in PURPOSES}
     usual = [(node, words) for node, words in usual if words not in MEANS or node not in described]
-    edits = [(node, change) for node, change in others if node == CONTROLLER and change.startswith("hosts file, ")]
     if len(edits) > 1:
-        summary = (CONTROLLER, f"corrected {len(edits)} values in the hosts file")
-        others = [summary, *(other for other in others if other not in edits)]
-    order = [UPDATED, *FIXES.values(), *STEPS.values()]
+        edits = [(CONTROLLER, f"corrected {len(edits)} values in the hosts file")]
+    order = [UPDATED, *FIXES.values(), *WORDS.values()]
     grouped = sorted(_console.group_by_text(usual), key=lambda group: order.index(group[1]))
     return [
         *_in_full(prominent),
         *(f"{words} {_console.describe_nodes(nodes, max_characters=70 - len(words))}" for nodes, words in grouped),
-        *_console.shortened(_in_full(others), "changes", 4),
+        *_console.shortened(_in_full([*edits, *others]), "changes", 4),
     ]
 
 
@@ -78,10 +79,10 @@ def _in_full(changes: list[tuple[str, str]]) -> list[str]:
     return [f"{_text.compact_names(nodes)}: {change}" for nodes, change in _console.group_by_text(changes)]
 
 
-def _has_ended(change: str, changes: list[str]) -> bool:
+def _has_ended(change: Change, changes: list[Change]) -> bool:
     """Return whether a change is the pause of a watchdog that the run has resumed, replaced or disabled since."""
-    step, _space, watchdog = change.partition(" ")
-    return step == "paused" and any(f"{end} {watchdog}" in changes for end in ("resumed", "replaced", "disabled"))
+    ended = (other.subject for other in changes if other.kind in ENDS_OF_PAUSE)
+    return change.kind == "watchdog_paused" and change.subject in ended
 
 
 def _fixes(report: Report, node: str) -> list[str]:

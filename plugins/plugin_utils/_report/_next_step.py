@@ -384,8 +384,7 @@ class _OpenFindings:
         repairs = [group for group in self.repairable if group["code"] not in Trait.QUORUM.codes] or self.repairable
         nodes = {name for group in repairs for name in group["nodes"]}
         for group in self.manual:
-            is_severe = group["severity"] in _catalogue.SEVERE
-            prevents_connection = is_severe and _catalogue.prevents_joining(group["cause_name"])
+            prevents_connection = _catalogue.prevents_joining(group["cause_name"])
             is_worse = _severity_rank(group) < most_severe and not is_preview
             if is_worse or (prevents_connection and nodes <= set(group["out"])):
                 return group

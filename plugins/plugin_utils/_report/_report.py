@@ -11,6 +11,7 @@ from __future__ import annotations
 import functools
 import typing as t
 
+from ...module_utils._node.changes import Change, from_kinds, kinds_of
 from .._base import _text
 from .._base._command import Command
 from .._base._host import HostSummary
@@ -183,6 +184,11 @@ def build(
         finding["node"] for finding in last["findings"] if finding["code"] == "UNREACHABLE" and finding["node"]
     }
     observed = set(last["nodes"]) if observations is None else set(observations) | unreachable
+    done = {
+        node: [line if isinstance(line, Change) else Change(line, "unknown") for line in lines]
+        for node, lines in sorted(changes.items())
+        if lines
+    }
     history: FindingHistory = {"runs": [], "findings": {}}
     if "activity" in last:
         history["activity"] = with_retired_keys(last["activity"])
@@ -200,7 +206,8 @@ def build(
                 "down": work["down"],
                 "jobs": dict(jobs or {}),
             },
-            "changes": {node: list(items) for node, items in sorted(changes.items()) if items},
+            "changes": {node: [str(line) for line in lines] for node, lines in done.items()},
+            "change_kinds": {node: kinds_of(lines) for node, lines in done.items()},
             "restarts": [_restart(restart) for restart in restarts],
             "evidence": dict(sorted((evidence or {}).items())),
             "cluster": _cluster_map(cluster, plan, observations),
@@ -346,6 +353,12 @@ def _sort_key(group: FindingGroup) -> tuple[object, ...]:
         -len(group["nodes"]),
         group["code"],
     )
+
+
+def changes_of(report: Report) -> dict[str, list[Change]]:
+    """Return what a run has done on each node, with the kind of each change."""
+    kinds = report.get("change_kinds", {})
+    return {node: from_kinds(lines, kinds.get(node)) for node, lines in report["changes"].items()}
 
 
 def changed_hosts(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding]) -> list[str]:

@@ -15,7 +15,15 @@ FindingsByNode = dict[str | None, list[ReportedFinding]]
 
 
 def explanations(finding: ReportedFinding, by_node: FindingsByNode) -> list[ReportedFinding]:
-    """Return the findings of its node, or of the cluster, from which a finding follows."""
+    """Return the findings of its node, or of the cluster, from which a finding follows.
+
+    A minor finding never explains a severe one, because it would take its place in the terminal and the chat.
+    """
+    causes = _possible_causes(finding, by_node)
+    return [cause for cause in causes if cause["severity"] in SEVERE or finding["severity"] not in SEVERE]
+
+
+def _possible_causes(finding: ReportedFinding, by_node: FindingsByNode) -> list[ReportedFinding]:
     code = finding["code"]
     others = [other for other in by_node.get(finding["node"], ()) if other["code"] != code]
     if code in OUTAGE_SYMPTOMS:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._node.changes import KindOfChange
 from ...module_utils._observation.schema import ProbeName
 from .._base._changes import RunInfo
 from .._base._settings import Task
@@ -309,6 +310,7 @@ class Report(t.TypedDict):
     observed: t.Annotated[list[str], "the nodes that the run checked"]
     work: ReportedWork
     changes: t.Annotated[dict[str, list[str]], "node or `controller`: what was done, or would be in check mode"]
+    change_kinds: t.NotRequired[t.Annotated[dict[str, list[KindOfChange]], "the kind of each entry of `changes`"]]
     restarts: list[ReportedRestart]
     evidence: t.Annotated[dict[str, SavedEvidence], "node: what its repair would have destroyed"]
     cluster: ClusterMap

@@ -335,18 +335,21 @@ class Cluster:
         name = self._target(address)
         if self.mac_is_up if name == MAC else self.listener(name):
             return http.ConnectResult(True), object()
-        return http.ConnectResult(False, f"{address}: Connection refused", True), None
+        return http.ConnectResult(False, f"{address}: Connection refused", True, "port_closed"), None
 
     def _request(self, method, address, path, *_arguments, **_options):
         name = self._target(address)
         if not self.responds(name):
-            return None, None, self._connect(address, 0)[0].error or f"{address}: timed out", None
+            attempt = self._connect(address, 0)[0]
+            return http.Response(
+                None, None, attempt.error or f"{address}: timed out", attempt.error_kind or "timed_out"
+            )
         if path == "/loops/status":
-            return 200, self.listener(name).work.status(), None, self.now
+            return http.Response(200, self.listener(name).work.status(), clock=self.now)
         if path == "/election/reset":
             self.machines[name].is_forced = False
         elif method == "POST":
-            return 404, {}, f"{address}: responded with status 404", self.now
+            return http.Response(404, {}, f"{address}: responded with status 404", "other", self.now)
         leaders = self.leaders()
         leader = name if name in leaders else next(iter(leaders), self.last_leader)
         body = {"node_id": name, "role": "leader" if name in leaders else "follower", "leader_id": leader}
@@ -359,7 +362,7 @@ class Cluster:
         else:
             started = self.EPOCH if name == MAC else self.listener(name).started
             body.update(healthy=True, timestamp=self.now, uptime_seconds=self.now - started)
-        return 200, body, None, self.now
+        return http.Response(200, body, clock=self.now)
 
     def _network(self):
         def sample_round(endpoints, timeout, now=None):

@@ -38,7 +38,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             yield _repairs.deferred_if_connected(finding, node)
         else:
             # On a busy machine, all probes can time out although the node is connected through these seeds.
-            may_be_slow = node.connected and all("timed out" in line for line in evidence)
+            may_be_slow = node.connected and all(probes[seed]["error_kind"] == "timed_out" for seed in dialled)
             cause: Cause = "SEEDS_UNREACHABLE.timed_out" if may_be_slow else "SEEDS_UNREACHABLE.no_other_seeds"
             command = _findings.command_on_node(["curl", "-m", "3", f"http://{dialled[0]}/health"], "reads")
             yield _findings.make(cause, node.name, evidence, first=command)

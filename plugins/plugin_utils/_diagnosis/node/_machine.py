@@ -66,7 +66,8 @@ def check_disk(node: NodeView) -> t.Iterator[Finding]:
         evidence = f"{path}: {used:.1f} % used{_folder_sizes(disk['folders'])}"
         yield _findings.make(cause, node.name, [evidence], first=list_largest)
     if inodes is not None and inodes >= limit:
-        yield _findings.make("DISK_LOW.inodes", node.name, [f"{path}: {inodes:.1f} % of its inodes used"])
+        inode_cause: Cause = "DISK_LOW.no_inodes" if inodes >= 100.0 else "DISK_LOW.inodes"
+        yield _findings.make(inode_cause, node.name, [f"{path}: {inodes:.1f} % of its inodes used"])
     if disk["read_only"]:
         evidence = f"{', '.join(disk['read_only'])}: read-only file system"
         yield _findings.make("DISK_LOW.read_only", node.name, [evidence])

@@ -66,7 +66,7 @@ def check_hangs(node: NodeView) -> t.Iterator[Finding]:
     cause: Cause = "HANG_RECOVERED.earlier"
     if count >= REPEATED_HANGS:
         cause = "HANG_RECOVERED.repeated"
-    elif now - hang["time"] <= _stalls.REPORTED_SECONDS or "timed out" in (observation["health_error"] or ""):
+    elif now - hang["time"] <= _stalls.REPORTED_SECONDS or observation["health_error_kind"] == "timed_out":
         # If the new process hangs too, the traceback is the best clue to the cause.
         cause = "HANG_RECOVERED.recent"
     yield _findings.make(cause, node.name, evidence, first=_commands.log_command(observation))

@@ -75,7 +75,7 @@ def _unresponsive(node: NodeView, age: float | None, error: str) -> Finding:
     if node.view.statuses[node.name] == "failed":
         return _findings.make("SERVICE_HUNG", node.name, evidence)
     if view is not None and view["failures"] == view["samples"]:
-        if "Connection refused" in error:
+        if node.observation["health_error_kind"] == "port_closed":
             return _findings.make("SERVICE_SLOW.not_listening", node.name, evidence)
         if not node.connected or view["samples"] >= UNRESPONSIVE_PROBES:
             return _findings.make("SERVICE_SLOW.unresponsive", node.name, evidence)

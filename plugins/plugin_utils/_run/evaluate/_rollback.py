@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ....module_utils._node.changes import Change
 from ....module_utils._observation.schema import DisabledWatchdog
 from ..._base._changes import CONTROLLER
 from ..._base._command import required_step
@@ -155,7 +156,7 @@ def without_other_clusters(
 def restored_on_controller(run_plan: RunPlan, final_digest: str | None, check_mode: bool) -> dict[str, list[str]]:
     """Return the report's entry for the operator's hosts file, if the rollback has restored it or would."""
     has_changed = check_mode or final_digest not in (None, "", run_plan["digest"])
-    return {CONTROLLER: ["restored the hosts file"]} if "hosts_backup" in run_plan and has_changed else {}
+    return {CONTROLLER: [Change("restored the hosts file")]} if "hosts_backup" in run_plan and has_changed else {}
 
 
 def kind_of_run(run_plan: RunPlan) -> str:

@@ -11,8 +11,10 @@ from __future__ import annotations
 import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds
+from ....module_utils._node.changes import Change, kinds_of
 from ..._base import _text
 from ..._report import _result
+from ..._report._report import changes_of
 from ..._report._types import Progress, Report, ReportedRun, WaitedNode
 from .._state import CONTINUES
 from .._types import NodeWait
@@ -91,9 +93,9 @@ def final_report(first: Report, later: t.Sequence[Report], check: Report, waits:
             detail = "it no longer runs the commit" if vitals else "it could not be checked"
             whole["remaining"][name] = {"reason": "skipped" if vitals else "unknown", "detail": detail}
     errors = [f"{name}: {wait['error']}" for name, wait in waits.items() if "error" in wait]
-    stopped, changes = [*stop_reasons(first, later), *errors], dict[str, list[str]]()
+    stopped, changes = [*stop_reasons(first, later), *errors], dict[str, list[Change]]()
     for report in runs:
-        for name, done in report["changes"].items():
+        for name, done in changes_of(report).items():
             changes.setdefault(name, []).extend(done)
     waited: dict[str, WaitedNode] = {
         name: {"free_after": None if (free_at := wait.get("free_at")) is None else round(free_at - began(first))}
@@ -123,7 +125,8 @@ def final_report(first: Report, later: t.Sequence[Report], check: Report, waits:
         "run": run,
         "before": first["before"],
         "verified": True,
-        "changes": changes,
+        "changes": {name: [str(line) for line in done] for name, done in changes.items()},
+        "change_kinds": {name: kinds_of(done) for name, done in changes.items()},
         "stopped": stopped,
         "problems": problems,
         "reached": not problems,

@@ -44,6 +44,30 @@ def test_an_invalid_address_is_an_error_text(address):
     assert (status, body) == (None, None) and ("host" in problem or "IPv6" in problem)
 
 
+@pytest.mark.parametrize(
+    ("response", "kind"),
+    [
+        ((200, {}), None),
+        ((404, {}), "other"),
+        ((200, b"timed out"), "other"),
+        ((500, {"error": "timed out"}), "server_error"),
+        ((503, b"Connection refused"), "server_error"),
+    ],
+)
+def test_the_kind_of_an_error_does_not_depend_on_the_words_of_the_response(server, response, kind):
+    server.paths["/health"] = response
+    assert _http.get(server.address, "/health", 60).error_kind == kind
+
+
+def test_a_sample_has_the_kind_of_its_error():
+    with socket.create_server(("127.0.0.1", 0)) as blocked, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        silent, refusing = (f"127.0.0.1:{sock.getsockname()[1]}" for sock in (blocked, closed))
+        assert _http.sample_node([silent], 0.2)["error_kind"] == "timed_out"
+        assert _http.sample_node([refusing], 5)["error_kind"] == "port_closed"
+        assert _http.sample_node([silent, refusing], 0.2)["error_kind"] == "timed_out"
+
+
 def test_the_token_is_only_sent_to_this_machine(server):
     server.paths["/health"] = (200, {"healthy": True})
     server.paths["/leadership/transfer"] = (200, {"transferred": True})
@@ -121,12 +145,12 @@ def test_a_name_that_is_not_found_in_time_is_no_answer(monkeypatch):
 
 def test_a_refused_connection_is_an_error_text():
     assert _http.get_json("127.0.0.1:1", "/health", 1)[:2] == (None, None)
-    opened, problem, refused, is_port_closed = _http.try_connect("127.0.0.1:1", 1)
-    assert not opened and "127.0.0.1:1" in problem and refused and is_port_closed
+    opened, problem, refused, kind = _http.try_connect("127.0.0.1:1", 1)
+    assert not opened and "127.0.0.1:1" in problem and refused and kind == "port_closed"
 
 
 def test_tcp_tells_an_open_port(server):
-    assert _http.try_connect(server.address, 60) == (True, None, False, False)
+    assert _http.try_connect(server.address, 60) == (True, None, False, None)
 
 
 def test_addresses_of_a_node_are_tried_in_order(server):

@@ -269,4 +269,5 @@ def test_a_health_route_that_fails_is_reported_with_its_masked_reason():
     with web.serving(respond) as server:
         report = probe.sample_view(server.address, probe.ObserverWatch("a", ["a", "b"], 0.1))
     assert report.condition["health_error"] == report.health_error
+    assert report.health_error_kind == "server_error"
     assert report.health_error.endswith("responded with status 500: no attribute 'timeout', token=********")

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.changes import Change
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
@@ -149,12 +150,17 @@ def repaired(size=22, out=9, **changes):
     found = sick(size, out)
     done = {
         name: [
-            f"wrote generation {number:04x}: /etc/ringrift/node.conf (created), /etc/ringrift/start (created)",
-            f"started the orchestrator, joined after {number + 5} s",
+            Change(
+                f"wrote generation {number:04x}: /etc/ringrift/node.conf (created), /etc/ringrift/start (created)",
+                "files_written",
+            ),
+            Change(f"started the orchestrator, joined after {number + 5} s", "started"),
         ]
         for number, name in enumerate(found["work"]["down"])
     }
-    done["controller"] = ["hosts file, lambda-node-1.role: coordinator → gpu_training_primary"]
+    done["controller"] = [
+        Change("hosts file, lambda-node-1.role: coordinator → gpu_training_primary", "hosts_file_edited")
+    ]
     return _built(size, found, well(size), done, changes, restarts=restarts(found))
 
 

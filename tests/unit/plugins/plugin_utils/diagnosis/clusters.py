@@ -39,7 +39,9 @@ def down(name, **changes):
 
 def silent(name, misses, samples, **changes):
     changed_view = {**view(name), "answers": False, "error": "timed out", "samples": samples, "failures": misses}
-    return observation(name, view=changed_view, health=None, health_error="timed out", **changes)
+    return observation(
+        name, view=changed_view, health=None, health_error="timed out", health_error_kind="timed_out", **changes
+    )
 
 
 def field(name, **changes):

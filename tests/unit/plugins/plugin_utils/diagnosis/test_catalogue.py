@@ -46,6 +46,10 @@ def test_an_entry_is_complete(cause):
     assert entry.first
 
 
+def test_only_a_severe_cause_keeps_a_node_from_joining():
+    assert {entry.severity for entry in CAUSES.values() if entry.prevents_joining} <= set(_catalogue.SEVERE)
+
+
 def test_no_advice_is_a_limited_check_because_that_gives_no_verdict():
     commands = [entry.first for entry in (*CAUSES.values(), *_advice.OBSTACLES.values())]
     assert not [command for command in commands if "diagnose -l" in (command or "")]

@@ -103,6 +103,7 @@ def test_swim_that_is_off_on_the_node_is_not_unsafe():
         ({"disk": {"path": "/", "used_percent": 70.0}}, "DISK_LOW", "medium"),
         ({"disk": {"path": "/", "used_percent": 90.0}}, "DISK_LOW", "high"),
         ({"disk": {"path": "/", "used_percent": 9.0, "used_inodes_percent": 99.0}}, "DISK_LOW", "medium"),
+        ({"disk": {"path": "/", "used_percent": 9.0, "used_inodes_percent": 100.0}}, "DISK_LOW", "high"),
         ({"resources": {"memory_kills": ["python3 (pid 7) was killed 0.5 h ago"]}}, "MEMORY_KILLS", "medium"),
         ({"resources": {"descriptors": 820, "descriptors_limit": 1024}}, "DESCRIPTORS_LOW", "medium"),
         ({"resources": {"descriptors": 255, "descriptors_limit": 256}}, "DESCRIPTORS_LOW", "high"),

@@ -54,11 +54,11 @@ def test_only_the_first_six_seeds_count():
 
 @pytest.mark.parametrize(
     ("error", "connected", "severity"),
-    [("timed out", True, "low"), ("Connection refused", True, "high"), ("timed out", False, "high")],
+    [("timed_out", True, "low"), ("port_closed", True, "high"), (None, True, "high"), ("timed_out", False, "high")],
 )
 def test_timeouts_alone_are_no_alarm_on_a_connected_node(error, connected, severity):
     seed = "203.0.113.10:8770"
-    tried = {seed: {"health": False, "error": error}}
+    tried = {seed: {"health": False, "error": "timed out", "error_kind": error}}
     changed = {"vast1": observation("vast1", seeds={"effective": [seed]}, candidates=tried)}
     for name in [] if connected else [*VOTERS, "gpu1"]:
         changed[name] = observation(name, view=view(name, moved=set(NODES) - {"vast1"}))

@@ -129,5 +129,6 @@ def test_a_node_that_fails_every_probe_without_being_overloaded_is_probably_bloc
 
 def test_a_process_whose_port_refuses_connections_is_not_called_blocked():
     seen = {**silent("gpu1", 3, 3), "health_error": "127.0.0.1:8770: [Errno 111] Connection refused"}
+    seen["health_error_kind"] = "port_closed"
     (finding,) = diagnose({"gpu1": seen})["findings"]
     assert (finding["severity"], finding["repairable"]) == ("high", False) and "does not listen" in finding["summary"]

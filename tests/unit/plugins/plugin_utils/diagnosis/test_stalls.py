@@ -99,10 +99,10 @@ def test_a_stall_that_another_nodes_request_has_caused_is_not_reported(
 
 @pytest.mark.parametrize(
     ("count", "age", "error", "severity"),
-    [(1, 4000, None, "low"), (1, 120, None, "medium"), (1, 4000, "timed out", "medium"), (3, 4000, None, "high")],
+    [(1, 4000, None, "low"), (1, 120, None, "medium"), (1, 4000, "timed_out", "medium"), (3, 4000, None, "high")],
 )
 def test_a_hang_names_the_orchestrators_own_code(cluster, count, age, error, severity):
-    cluster[WORKER]["health_error"] = error
+    cluster[WORKER]["health_error_kind"] = error
     now = cluster[WORKER]["time"]
     traceback = [
         'File "/usr/lib/python3.11/subprocess.py", line 1995 in _try_wait',

@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue 
     code_of,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import make
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _page, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _next_step, _page, _report, _symptoms
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 NOW, NODE = 1769310000.0, cases.names(2)[1]
@@ -30,6 +30,20 @@ def report(*causes, muted=(), earlier=None):
     diagnosis = cases.diagnosis(2, findings=[make(cause, NODE, ["x"]) for cause in causes])
     made = _report.build(diagnosis, None, {}, {**cases.RUN, "diagnose_only": True})
     return _report.with_history(made, earlier, [{**MUTE, "code": name} for name in muted]) if muted or earlier else made
+
+
+def test_a_minor_finding_never_explains_a_severe_one():
+    minor = [make(cause, NODE) for cause in CAUSES if CAUSES[cause].severity not in SEVERE]
+    for cause in SEVERE_CAUSES:
+        assert _symptoms.explanations(make(cause, NODE), {NODE: minor}) == [], cause
+
+
+@pytest.mark.parametrize("cause", causes_of("DISK_LOW"))
+def test_only_a_severe_cause_of_the_disk_is_blamed_for_a_failed_start(cause):
+    start = causes_of("NOT_STARTED")[0]
+    diagnosis = cases.diagnosis(2, [NODE], [make(start, NODE, ["x"]), make(cause, NODE, ["x"])])
+    groups = _next_step._OpenFindings(_report.build(diagnosis, None, {}, cases.RUN))
+    assert groups.step_of("NOT_STARTED").why.startswith(cause if CAUSES[cause].severity in SEVERE else start)
 
 
 def two_checks(made, state):

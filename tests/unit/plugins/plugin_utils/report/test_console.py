@@ -5,7 +5,11 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.changes import Change, with_kinds
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _changes
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _change_text,
@@ -212,34 +216,38 @@ def test_huge_evidence_is_bounded_but_paths_and_reasons_are_not():
 @pytest.mark.parametrize(
     ("steps", "lines"),
     [
-        (["reset /tmp/p2p.pid: PID 7 does not exist"], ["cleared stale locks on a, b"]),
-        (["moved into quarantine: /tmp/p2p.pid: PID 7 does not exist"], ["cleared stale locks on a, b"]),
+        ([Change("x", "locks_cleared")], ["cleared stale locks on a, b"]),
+        ([Change("x", "files_written"), Change("y", "files_written")], ["changed the startup of a, b"]),
         (
-            ["staged generation 4, which is written later", "wrote generation 4: /etc/x"],
-            ["changed the startup of a, b"],
-        ),
-        (
-            ["wrote generation 4: /etc/x", "reset /tmp/p2p.pid: PID 7 does not exist", "started the orchestrator"],
+            [Change("x", "files_written"), Change("y", "locks_cleared"), Change("z", "started")],
             ["cleared stale locks on a, b"],
         ),
         (
-            ["killed running jobs: 2 selfplay jobs", "restarted the orchestrator"],
+            [Change("x", "selfplay_killed"), Change("y", "restarted")],
             ["restarted a, b", "gave up self-play games on a, b"],
         ),
+        ([Change("killed a training", "harmful"), Change("x", "routine")], ["a, b: killed a training"]),
+        ([Change("paused x", "watchdog_paused", "x"), Change("resumed x", "watchdog_resumed", "x")], []),
         (
-            ["killed running jobs: 2 selfplay jobs and 1 training job"],
-            ["a, b: killed running jobs: 2 selfplay jobs and 1 training job"],
+            [Change("paused x", "watchdog_paused", "x"), Change("resumed y", "watchdog_resumed", "y")],
+            ["a, b: paused x"],
         ),
-        (["paused cron x (/etc/crontab:1)", "resumed cron x (/etc/crontab:1)"], []),
-        (["paused cron x (/etc/crontab:1)"], ["a, b: paused cron x (/etc/crontab:1)"]),
-        (
-            ["started the orchestrator with its recorded command"],
-            ["a, b: started the orchestrator with its recorded command"],
-        ),
+        ([Change("restarted the orchestrator")], ["a, b: restarted the orchestrator"]),
     ],
 )
-def test_changes_are_in_the_operators_words_and_are_never_cut(steps, lines):
-    assert _change_text.lines({**cases.repaired(), "changes": dict.fromkeys("ab", steps)}) == lines
+def test_changes_are_summarized_by_their_kinds(steps, lines):
+    results = [_changes.step_from_result(node, "restarted", with_kinds({"done": steps})) for node in "ab"]
+    changes = _changes.changes_by_node(json.loads(json.dumps(results)))
+    report = json.loads(json.dumps(_report.build(cases.sick(), None, changes, cases.RUN)))
+    assert _change_text.lines(report) == lines
+
+
+def test_changes_of_an_unknown_kind_are_all_shown():
+    report = _report.build(cases.sick(), None, {"a": ["x" * length for length in range(1, 9)]}, cases.RUN)
+    lines = [f"a: {'x' * length}" for length in range(1, 9)]
+    assert _change_text.lines(report) == lines
+    del report["change_kinds"]
+    assert _change_text.lines(report) == lines
 
 
 def test_a_repair_shows_the_causes_that_it_fixes_and_only_what_is_severe_afterwards():
@@ -253,7 +261,9 @@ def test_a_repair_shows_the_causes_that_it_fixes_and_only_what_is_severe_afterwa
     (cause,) = _screen.repair_lines(before)
     assert cause.startswith(f"DOWN     {node}: The node is not on Tailscale")
     after = cases.diagnosis(22, findings=unrelated)
-    text = "\n".join(_screen.report_lines(_report.build(before, after, {node: ["wrote generation 1: /x"]}, cases.RUN)))
+    text = "\n".join(
+        _screen.report_lines(_report.build(before, after, {node: [Change("wrote /x", "files_written")]}, cases.RUN))
+    )
     assert f"changed  set reachable seeds on {node}" in text
     assert "22 of 22 nodes connected (21 before)" in text
     for finding in unrelated[1:]:
@@ -267,7 +277,7 @@ def test_an_update_is_called_an_update_and_not_a_repair():
     outdated = {**_findings.make("CONFIG_DRIFT.update", node, ["x"]), "problem": problem}
     before = {**cases.diagnosis(22, findings=[outdated]), "problems": [problem], "reached": False}
     assert _screen.repair_lines(before) == [f"OUTDATED {node}: The requested update is not installed yet"]
-    changes = {node: ["wrote generation 1: /x"]}
+    changes = {node: [Change("wrote /x", "files_written")]}
     preview = _screen.report_lines(_report.build(before, None, changes, {**cases.RUN, "check_mode": True}))
     assert f"planned  updated the code on {node}" in preview
     assert "All nodes are connected, but the update is not installed on all of them." in preview
@@ -296,14 +306,15 @@ def test_the_end_shows_each_reason_that_no_finding_explains():
 
 
 def test_many_changes_of_one_kind_on_one_node_are_one_line():
-    changes = {"controller": [f"hosts file, n{number}.role: a → b" for number in range(11)], "n1": ["put seeds into x"]}
+    edits = [Change(f"hosts file, n{number}.role: a → b", "hosts_file_edited") for number in range(11)]
+    changes = {"controller": edits, "n1": [Change("put seeds into x")]}
     report = _report.build(cases.sick(), None, changes, cases.RUN)
     assert _change_text.lines(report) == ["controller: corrected 11 values in the hosts file", "n1: put seeds into x"]
 
 
 def test_killed_jobs_are_the_first_change_and_are_never_shortened():
-    changes = {f"n{number}": [f"{'x' * number} changed"] for number in range(1, 20)}
-    changes["n19"] += ["killed running jobs: 2 training"]
+    changes = {f"n{number}": [Change(f"{'x' * number} changed")] for number in range(1, 20)}
+    changes["n19"] += [Change("killed running jobs: 2 training", "harmful")]
     lines = _change_text.lines(_report.build(cases.sick(), None, changes, cases.RUN))
     assert lines[0] == "n19: killed running jobs: 2 training" and "more changes" in lines[-1]
 
@@ -311,15 +322,16 @@ def test_killed_jobs_are_the_first_change_and_are_never_shortened():
 def test_a_killed_orchestrator_is_not_hidden_among_other_restarts():
     restart = "restarted the orchestrator (stopped after {} s)"
     killed = f"{restart.format(100)}, killed because it did not stop"
-    changes = {"a": [restart.format(1)], "b": [killed], "c": [restart.format(2)]}
+    changes = {"a": [Change(restart.format(1), "restarted")], "b": [Change(killed, "harmful")]}
+    changes["c"] = [Change(restart.format(2), "restarted")]
     lines = _change_text.lines(_report.build(cases.sick(), None, changes, cases.RUN))
     assert lines == [f"b: {killed}", "restarted a, c"]
 
 
 def test_the_warning_about_surviving_trainings_is_shown_once():
     warning = "the orchestrator will not deliver its model"
-    plain = "restarted the orchestrator (stopped after 1 s)"
-    busy = f"{plain}, without killing 1 training job; {warning}"
+    plain = Change("restarted the orchestrator (stopped after 1 s)", "restarted")
+    busy = Change(f"{plain}, without killing 1 training job", "restarted_losing_model")
     lines = _change_text.lines(_report.build(cases.sick(), None, {"a": [busy], "b": [plain], "c": [busy]}, cases.RUN))
     assert lines == [f"a, c: a training outlives the restart; {warning}", "restarted a, b, c"]
 

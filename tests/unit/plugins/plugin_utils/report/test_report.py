@@ -267,8 +267,8 @@ def test_every_command_keeps_the_options_that_locate_the_cluster():
 
 def test_a_known_cause_comes_before_the_log_of_a_node_that_could_not_be_started():
     down = cases.names(22)[6]
-    for cause in ("DISK_LOW", "IMPORTS_BROKEN"):
-        findings = [any_finding(code, down, ["x"], severity="high") for code in ("NOT_STARTED", cause)]
+    for cause in ("DISK_LOW.full", "IMPORTS_BROKEN.missing_package"):
+        findings = [_findings.make(name, down, ["x"]) for name in ("NOT_STARTED", cause)]
         after = {**cases.diagnosis(22, [down], findings), "problems": []}
         step = _next_step.next_step(_report.build(cases.sick(), after, {}, cases.RUN))
         assert step.why.startswith(cause), step

@@ -78,8 +78,8 @@ class Cluster:
             seen["view"]["peers"][MAC] = {"moved": False, "silent": False, "quiet_for": seconds_ago}
         return self
 
-    def mac_stalls(self, error="/status of 192.0.2.90:8770: timed out"):
-        self.mac_died(87.0, refuses=False).mac.update(answers=False, error=error, window=15.0)
+    def mac_stalls(self, error="/status of 192.0.2.90:8770: timed out", kind="timed_out"):
+        self.mac_died(87.0, refuses=False).mac.update(answers=False, error=error, error_kind=kind, window=15.0)
         for seen in self.all():
             seen["others"] = {MAC: self.mac}
         return self
@@ -150,9 +150,15 @@ def test_a_stalled_leader_is_checked_again_and_not_replaced(cluster):
 
 
 def test_a_leader_that_dies_during_the_check_is_not_stalled(cluster):
-    cluster.mac_stalls("/status of 192.0.2.90:8770: [Errno 111] Connection refused")[NEW]["not_listening"] = [MAC]
+    cluster.mac_stalls("[Errno 111] Connection refused", "port_closed")[NEW]["not_listening"] = [MAC]
     assert _headline.lines(report_of(cluster.judge()))[0] == f"The leader {MAC} is down."
     assert cluster.judge(leader=NEW)["waves"] == [[NEW]]
+
+
+@pytest.mark.parametrize("kind", ["timed_out", None])
+def test_the_words_of_an_error_do_not_prove_that_the_mac_has_stopped(cluster, kind):
+    cluster.mac_stalls("[Errno 111] Connection refused", kind)[NEW]["not_listening"] = [MAC]
+    assert not cluster.judge(leader=NEW)["waves"]
 
 
 # --- Raft ---
@@ -606,7 +612,9 @@ def test_a_second_leader_that_no_node_follows_is_reported(cluster, leads):
 
 @pytest.mark.parametrize("leaderless", [VOTERS[:1], VOTERS], ids=["one voter", "all voters"])
 def test_no_failover_is_advised_while_the_leaders_heartbeats_arrive(cluster, leaderless):
-    cluster.mac.update(answers=False, error="/status of 192.0.2.90:8770: timed out", window=11.0)
+    cluster.mac.update(
+        answers=False, error="/status of 192.0.2.90:8770: timed out", error_kind="timed_out", window=11.0
+    )
     for name in leaderless:
         cluster[name]["view"].update(leader_id=None, leaders_seen=[])
     step = _next_step.next_step(report_of(cluster.judge()))

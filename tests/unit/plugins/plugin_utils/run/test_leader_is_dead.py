@@ -133,7 +133,7 @@ def test_only_a_refusal_after_the_samples_counts_and_a_silent_machine_is_not_tri
 ):
     results = {
         "open": http.ConnectResult(True),
-        "closed": http.ConnectResult(False, "refused", refused=True, is_port_closed=True),
+        "closed": http.ConnectResult(False, "refused", refused=True, error_kind="port_closed"),
         "timeout": http.ConnectResult(False, "timed out"),
     }
     pending = [results[name] for name in (before, after) if name]
