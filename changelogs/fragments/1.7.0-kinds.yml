@@ -6,6 +6,9 @@ minor_changes:
     reads these instead of the messages, and treats an error without a kind as unknown.
   - A disk without a free inode is the severe cause ``DISK_LOW.no_inodes``.
 bugfixes:
+  - If the leader crashes at each start, the new cause ``LEADER_DOWN.crashes`` quotes the error, and advises no restart.
+  - An orchestrator that keeps receiving SIGTERM is no longer said to crash. The new cause ``RESTART_LOOP.terminated`` names the remote healers.
+  - If sudo hangs on a node, the advice covers the node's host name and its DNS server.
   - A minor finding, such as a disk at 86%, is no longer blamed for a failed start, and no longer replaces a severe finding in the output.
   - If a node is on Tailscale but the hosts file lacks its ``tailscale_ip``, the run that writes the address also uses it. The node no longer
     counts as not on Tailscale, and no longer advertises a public address that NAT blocks.

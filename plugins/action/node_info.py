@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._base import _failure_causes, _module_output, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
+from ..plugin_utils._base._resource_limits import LimitExceeded, TimeLimitExceeded, limit_resources
 from ..plugin_utils._observation import _validation
 
 # The time in seconds beyond the window, and the memory in bytes, that one node may use.
@@ -45,6 +45,7 @@ class ActionModule(ActionBase):
             result.update(validate_response(response, str(arguments.get("node_id"))))
         except LimitExceeded as exc:
             result["observation_invalid"] = str(exc)
+            result["observation_timed_out"] = isinstance(exc, TimeLimitExceeded)
         # Without this fact, every task would search for the interpreter again.
         interpreter = str(getattr(self, "_discovered_interpreter", "") or "")
         key = getattr(self, "_discovered_interpreter_key", None)

@@ -193,6 +193,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+observation_timed_out:
+  description: Whether the node has exceeded the time limit, and not the limit on memory.
+  returned: if it has exceeded a limit
+  type: bool
 observation_invalid:
   description: Why the node's answer is not a valid observation.
   returned: if it is invalid

@@ -46,6 +46,10 @@ observation:
   description: The observation of M(ringrift.p2p.node_info).
   returned: if it is valid
   type: dict
+observation_timed_out:
+  description: Whether the node has exceeded the time limit, and not the limit on memory.
+  returned: if it has exceeded a limit
+  type: bool
 observation_invalid:
   description: Why the node's response is not a valid observation.
   returned: if it is invalid

@@ -35,7 +35,9 @@ UNACCEPTED_MESSAGE, MAX_UNACCEPTED_AGE = "Leader present but no work dispatched 
 _CHANGE_MESSAGE, _DROPPED = "LeaderSet", re.compile(r"leader_id=(\S+)->None, reason=stale_remote_lease")
 # After one of these errors, the last exception of a process is usually a mere consequence.
 _SHORTAGE = re.compile(r"Too many open files|No space left on device|can't start new thread|Cannot allocate memory")
-# They count for this many seconds before an exit, and are only searched for if that is at most this old.
+# Its signal handler logs this.
+_SIGTERM = re.compile(r"SIGNAL RECEIVED: SIGTERM")
+# These count for this many seconds before an exit, and are only searched for if that is at most this old.
 SHORTAGE_SECONDS, MAX_SHORTAGE_AGE = 120.0, 3600.0
 
 _Event = t.TypeVar("_Event")
@@ -49,7 +51,8 @@ def journal(node: ObservedNode) -> Journal:
     return {
         "starts": _events(stored.get("starts"), lambda event: _number(event["time"]), MAX_AGE),
         "exits": exits,
-        "shortage_before_exit": _shortage_before(node, exits[-1]["time"]) if exits else None,
+        "shortage_before_exit": _logged_before(node, _SHORTAGE, exits[-1], SHORTAGE_SECONDS) if exits else None,
+        "sigterm_before_exit": bool(exits) and _logged_sigterm(node, exits[-1]),
         "hangs": _events(stored.get("hangs"), lambda event: _number(event["time"]), MAX_AGE),
         "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + logged_stalls,
         "lost_jobs": lost_jobs(node),
@@ -123,19 +126,26 @@ def _exit(event: t.Any) -> Exit:
     }
 
 
-def _shortage_before(node: ObservedNode, exited_at: float) -> str | None:
-    """Return the lack of a resource that the orchestrator logged shortly before a recent exit."""
+def _logged_sigterm(node: ObservedNode, event: Exit) -> bool:
+    # A signal before the start of this process has stopped its predecessor.
+    lifetime = SHORTAGE_SECONDS if event["seconds"] is None else event["seconds"]
+    return _logged_before(node, _SIGTERM, event, min(SHORTAGE_SECONDS, lifetime)) is not None
+
+
+def _logged_before(node: ObservedNode, pattern: re.Pattern[str], event: Exit, seconds: float) -> str | None:
+    """Return the last match that the orchestrator has logged within this many seconds before a recent exit."""
+    exited_at = event["time"]
     if time.time() - exited_at > MAX_SHORTAGE_AGE:
         return None
     try:
-        logs = orchestrator_log.recent_logs(node, _SHORTAGE.pattern, MAX_SHORTAGE_AGE + SHORTAGE_SECONDS)
+        logs = orchestrator_log.recent_logs(node, pattern.pattern, MAX_SHORTAGE_AGE + seconds)
     except TimeoutError:
         # A slow search for this detail must not hide the exits of a node that is down.
         return None
     for log in logs:
         for line in reversed(log):
-            match = _SHORTAGE.search(line)
-            if match and 0 <= exited_at - (orchestrator_log.time_of(line) or 0.0) <= SHORTAGE_SECONDS:
+            match = pattern.search(line)
+            if match and 0 <= exited_at - (orchestrator_log.time_of(line) or 0.0) <= seconds:
                 return match[0]
     return None
 

@@ -471,6 +471,8 @@ class Journal(t.TypedDict):
     exits: list[Exit]
     # This is the lack of a resource that it logged shortly before the last of these, if that was within an hour.
     shortage_before_exit: str | None
+    # This is whether the process that exited last has logged that it received SIGTERM.
+    sigterm_before_exit: bool
     # These are the times at which the keeper has killed a hung orchestrator.
     hangs: list[float]
     stalls: list[Stall]

@@ -16,14 +16,16 @@ import typing as t
 
 _CHECK_INTERVAL = 0.25
 
-NO_RESPONSE_IN_TIME = "it sent no complete response within"
-
 
 class LimitExceeded(BaseException):
     """A node took too much time or memory.
 
     This is not an `Exception`, because connection plugins catch those and retry.
     """
+
+
+class TimeLimitExceeded(LimitExceeded):
+    """A node took too much time."""
 
 
 @contextlib.contextmanager
@@ -40,7 +42,7 @@ def limit_resources(seconds: float, max_growth: int) -> t.Iterator[None]:
 
     def check_limits(_signal: int, _frame: object) -> None:
         if time.monotonic() > deadline:
-            raise LimitExceeded(f"{NO_RESPONSE_IN_TIME} {seconds:g} s")
+            raise TimeLimitExceeded(f"it sent no complete response within {seconds:g} s")
         if _resident_bytes() - initial_bytes > max_growth:
             raise LimitExceeded(f"its response needs more than {max_growth // 1048576} MiB of memory")
 

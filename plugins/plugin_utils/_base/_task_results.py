@@ -52,6 +52,7 @@ class ObserveResult(TaskResult, total=False):
 
     observation: Observation
     observation_invalid: str
+    observation_timed_out: bool
 
 
 class HealthResult(TaskResult, total=False):

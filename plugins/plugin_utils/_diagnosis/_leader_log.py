@@ -31,6 +31,10 @@ _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[
 RECENT_SECONDS = 300.0
 # Its crashes are counted over this many seconds.
 CRASH_WINDOW = 3600.0
+# It crashes at each start if this many processes in a row were replaced within this many seconds.
+FAILED_STARTS, FAILED_START_SECONDS = 3, 300.0
+# A traceback has this frame if nothing has caught the exception, as when an import fails.
+_UNCAUGHT = re.compile(r'^  File ".*p2p_orchestrator\.py", line \d+(, in <module>)?$')
 # This stands for the node of an agent that could not be read.
 UNKNOWN_NODE = ""
 
@@ -44,6 +48,8 @@ class LocalLog(t.NamedTuple):
     error: str | None = None
     # Whether its process runs, or None if that is unknown.
     is_running: bool | None = None
+    # When each file was last written.
+    written_at: t.Mapping[str, float] = {}
 
 
 class LeaderLog(t.NamedTuple):
@@ -60,6 +66,8 @@ class LeaderLog(t.NamedTuple):
     # For how many seconds each process ran that has exited in the last hour without a requested stop.
     crashed_after: t.Sequence[float] = ()
     exit_reason: str | None = None
+    # If the leader does not respond, this is the error with which its latest starts have all ended.
+    start_error: str | None = None
     # The last reason for which it has refused work to each node.
     refusals: t.Mapping[str, str] = {}
     # The types of work that the running process refuses to each node, because its hosts file disables them.
@@ -95,6 +103,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         stalls=_stalls(log, requests, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
+        start_error=None if report else _error_before_start(log) or _error_after_start(log),
         refusals=_access_log.parse_refusals(itertools.chain.from_iterable(log.files.values()), log.read_at),
         disabled_work=_access_log.parse_disabled_work(itertools.chain.from_iterable(log.files.values()), started_at),
         last_errors=[logged_errors.masked(error) for error in recent],
@@ -120,6 +129,40 @@ def _lifetimes(log: LocalLog) -> list[float]:
         for previous, start in itertools.pairwise(sorted(_lines_with(START_MESSAGE, log, 0.0)))
         if log.read_at - start <= CRASH_WINDOW and not any(previous <= stop <= start for stop in stops)
     ]
+
+
+def _error_before_start(log: LocalLog) -> str | None:
+    """Return the exception that has ended the latest starts before they logged START_MESSAGE. It has no time."""
+    started_at = max(_lines_with(START_MESSAGE, log, 0.0), default=0.0)
+    for path, lines in log.files.items():
+        errors, is_uncaught, lines_since = list[str](), False, 0
+        for line in lines:
+            lines_since += 1
+            if any(message in line for message in (START_MESSAGE, *STOP_MESSAGES)):
+                errors = []
+            elif _UNCAUGHT.match(line):
+                is_uncaught = True
+            elif is_uncaught and (match := _EXIT_REASON.search(line)):
+                errors, is_uncaught, lines_since = [*errors, match[0]][-FAILED_STARTS:], False, 0
+        # A process that has started since then may have written its warnings to the same file.
+        is_current = lines_since <= START_LINES and log.written_at.get(path, 0.0) > started_at + 1.0
+        is_latest = lines_since == 0 or log.written_at.get(path, 0.0) > started_at + FAILED_START_SECONDS
+        if is_current and is_latest and len(errors) == FAILED_STARTS and len(set(errors)) == 1:
+            return secrets.mask_text(errors[0])[: logged_errors.MAX_LENGTH]
+    return None
+
+
+def _error_after_start(log: LocalLog) -> str | None:
+    """Return the last exception, if the latest processes have all crashed soon after START_MESSAGE."""
+    lifetimes = _lifetimes(log)[-FAILED_STARTS:]
+    if len(lifetimes) < FAILED_STARTS or max(lifetimes) > FAILED_START_SECONDS:
+        return None
+    started_at = max(_lines_with(START_MESSAGE, log, 0.0))
+    is_stopped = any(_lines_with(message, log, started_at) for message in STOP_MESSAGES)
+    active_at = log.read_at if log.is_running else max(log.written_at.values(), default=log.read_at)
+    if is_stopped or active_at - started_at > FAILED_START_SECONDS:
+        return None
+    return _exit_reason(log, is_running=False) or _exit_reason(log, is_running=True)
 
 
 def _exit_reason(log: LocalLog, is_running: bool) -> str | None:

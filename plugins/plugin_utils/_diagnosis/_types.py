@@ -50,6 +50,8 @@ class DiagnosisContext(t.NamedTuple):
     disable_rivals: bool = False
     reset_leader: bool = False
     token_given: bool = False
+    # The nodes among `invalid` that have exceeded the time limit.
+    timed_out: t.Collection[str] = ()
     # {node: why its firewall is not active}
     unfiltered: t.Mapping[str, _firewall.InactiveFirewall | None] = {}
     # {node: why it is in maintenance}

@@ -14,6 +14,7 @@ Cause = t.Literal[
     "QUORUM_AT_RISK.lost", "QUORUM_AT_RISK.no_spare", "QUORUM_UNKNOWN.quorum", "QUORUM_UNKNOWN.spare",
     "VOTER_NOT_VOTING", "VOTER_UNFIT", "VOTERS_DIFFER.other_list", "VOTERS_DIFFER.not_restarted", "LEADER_DOWN.exited",
     "LEADER_DOWN.stalled", "LEADER_DOWN.not_reached", "LEADER_DOWN.silent", "LEADER_DOWN.follows",
+    "LEADER_DOWN.crashes",
     "LEADER_DISAGREEMENT.several", "LEADER_DISAGREEMENT.none", "LEADER_DISAGREEMENT.not_named", "LEADER_UNMANAGED.mac",
     "LEADER_UNMANAGED.other", "RAFT_ELECTS", "LEADER_ASTRAY", "LEADER_FORCED.flag", "LEADER_FORCED.by_requests",
     "LEADER_FORCED.by_itself", "COORDINATOR_ENV.wrong_node", "COORDINATOR_ENV.missing", "LEADER_UNKNOWN",
@@ -84,6 +85,15 @@ CAUSES: dict[Cause, Entry] = {
         "Start the orchestrator on <leader>. If you can't, make another node the leader with `<failover>`.",
         first=STABILIZE.with_options("-e p2p_leader=<node>"),
         headline="The leader <leader> is down.",
+        fails_run=True,
+    ),
+    "LEADER_DOWN.crashes": Entry(
+        "critical",
+        "The leader crashes at each start",
+        "Fix the error in the evidence on <leader>, or go back to code that works. Another start would crash in the "
+        "same way. To replace the leader instead, stop it first, and then run `<failover>`.",
+        first=DIAGNOSE,
+        headline="The leader <leader> crashes at each start.",
         fails_run=True,
     ),
     "LEADER_DOWN.stalled": Entry(

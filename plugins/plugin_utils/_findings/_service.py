@@ -16,6 +16,7 @@ Cause = t.Literal[
     "IMPORTS_BROKEN.python_path", "IMPORTS_BROKEN.missing_code", "IMPORTS_BROKEN.bug",
     "IMPORTS_BROKEN.virtual_environment", "START_LIMIT_HIT", "RESTART_LOOP.crashing", "RESTART_LOOP.after_change",
     "RESTART_LOOP.from_outside", "RESTART_LOOP.leader_crashes", "RESTART_LOOP.leader_restarts", "CRASH_RECOVERED.once",
+    "RESTART_LOOP.terminated",
     "CRASH_RECOVERED.after_change", "CRASH_RECOVERED.again", "CRASH_RECOVERED.shortage", "CRASH_RECOVERED.frequent",
     "HANG_RECOVERED.earlier", "HANG_RECOVERED.recent", "HANG_RECOVERED.repeated", "LOOP_BLOCKED.stalls",
     "LOOP_BLOCKED.one_stall", "LOOP_BLOCKED.long_stalls", "LOOP_BLOCKED.computing", "LOOP_BLOCKED.overloaded",
@@ -201,6 +202,15 @@ CAUSES: dict[Cause, Entry] = {
         "medium",
         "Something keeps restarting the orchestrator from outside",
         "If you did not restart it, stop what does: a healer on another node, a cron job or a timer.",
+        first=SHOW_LOG,
+    ),
+    "RESTART_LOOP.terminated": Entry(
+        "high",
+        "Something keeps stopping the orchestrator from outside with SIGTERM",
+        "It has not crashed. RingRift's remote healers do this over SSH: the leader's remote recovery loop, cluster "
+        "healing loop and auto-deployer (see REMOTE_HEALER). Set RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED and "
+        "RINGRIFT_CLUSTER_HEALING_ENABLED to 0 on the leader, and on any second leader. If it continues, look for a "
+        "watchdog or a cron job on the node.",
         first=SHOW_LOG,
     ),
     "RESTART_LOOP.leader_crashes": _LEADER_RESTARTS._replace(severity="high", summary="The leader keeps crashing"),

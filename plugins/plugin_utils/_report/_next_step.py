@@ -24,12 +24,11 @@ from ._webhook import URL_FILE
 REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader")
 KEEP_TRAININGS = "-e p2p_busy=keep_trainings"
 _MAY_RESTART_HEALTHY_NODES = (
-    "p2p_force_restart=",
-    "p2p_protect_by_restart=",
-    "orchestrator_update=",
-    "orchestrator_disable_rivals=",
+    "p2p_force_restart",
+    "p2p_protect_by_restart",
+    "orchestrator_update",
+    "orchestrator_disable_rivals",
 )
-_TASK_COMMANDS = tuple(_request.Request(task).command for task in TASKS)
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
 
@@ -88,11 +87,12 @@ def undo_command(run: ReportedRun) -> str | None:
 
 def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     """Return the step so that its run does not wait for self-play, which never ends on a GPU worker."""
-    is_task = step.command.startswith(_TASK_COMMANDS)
-    is_run = is_task or step.command.startswith((_catalogue.STABILIZE, _catalogue.ROLLBACK))
-    typed = re.search(r" -e p2p_busy=(\S+)", step.command)
-    policy = typed[1] if typed else report["run"].get("stored_busy") or ("keep_trainings" if is_task else "wait")
-    nodes = _selfplay_in_the_way(step.command, report) if is_run and policy != "restart" else []
+    request = _request.of_command(step.command)
+    if request is None or request.playbook not in (*TASKS, "stabilize", "rollback"):
+        return step
+    default = "keep_trainings" if request.playbook in TASKS else "wait"
+    policy = request.value_of("p2p_busy") or report["run"].get("stored_busy") or default
+    nodes = _selfplay_in_the_way(request, report) if policy != "restart" else []
     remaining = [] if report["run"]["check_mode"] or not step.continues else _result.remaining(report)
     nodes = [name for name in nodes if name in remaining or not remaining]
     if not nodes:
@@ -102,16 +102,14 @@ def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
 
 
-def _selfplay_in_the_way(command: str, report: Report) -> list[str]:
-    """Return the nodes that a command would restart, and on which that would kill only self-play."""
-    words, nodes = shlex.split(command), report["run"].get("selfplay", [])
-    limit = words[words.index("-l") + 1].split(",") if "-l" in words else []
+def _selfplay_in_the_way(request: _request.Request, report: Report) -> list[str]:
+    """Return the nodes that a request would restart, and on which that would kill only self-play."""
+    nodes, limit = report["run"].get("selfplay", []), request.limit.split(",") if request.limit else []
     if limit and report["after"]["nodes"].keys() >= set(limit):
         nodes = [name for name in nodes if name in limit]
-    restarts_healthy = command.startswith((_catalogue.ROLLBACK, *_TASK_COMMANDS[1:]))
-    if restarts_healthy or any(word.startswith(_MAY_RESTART_HEALTHY_NODES) for word in words):
+    if request.playbook not in ("stabilize", "setup") or any(map(request.has, _MAY_RESTART_HEALTHY_NODES)):
         return nodes
-    return [name for name in nodes if name in report["work"]["restart"] or f"p2p_leader={name}" in words]
+    return [name for name in nodes if name in report["work"]["restart"] or name == request.value_of("p2p_leader")]
 
 
 def _without_busy(command: Command) -> Command:
@@ -339,7 +337,7 @@ class _OpenFindings:
             group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
         ]
         unprotected = [group for group in self.groups if group["code"] == "UNPROTECTED"]
-        self.protected_in_place = [group for group in unprotected if group["first"] == _catalogue.PROTECT]
+        self.protected_in_place = [group for group in unprotected if group["cause_name"] == "UNPROTECTED.no_keeper"]
         self.protected_by_run = [group for group in unprotected if group not in self.protected_in_place]
         # The nodes that a run would have to repair may be unreachable.
         without_restart = any(group["repair"] in REPAIRS_WITHOUT_RESTART for group in self.repairable)
@@ -353,9 +351,9 @@ class _OpenFindings:
         goal = "Let the nodes recover from crashes and hangs by themselves"
         if self.protected_in_place:
             return NextStep(goal, _catalogue.PROTECT)
-        command = self.protected_by_run[0]["first"]
-        restarts = "p2p_protect_by_restart" in command
-        return NextStep(f"{goal}. This restarts them, voters one at a time" if restarts else goal, command)
+        group = self.protected_by_run[0]
+        restarts = group["cause_name"] == "UNPROTECTED.needs_restart"
+        return NextStep(f"{goal}. This restarts them, voters one at a time" if restarts else goal, group["first"])
 
     def outage(self) -> FindingGroup | None:
         """Return the finding in the headline, if it has its own command."""

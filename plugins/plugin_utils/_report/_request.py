@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import posixpath
 import re
 import shlex
@@ -38,6 +39,10 @@ class Request(t.NamedTuple):
     def has(self, name: str) -> bool:
         """Return whether an option sets this variable."""
         return name in map(option_name, self.options)
+
+    def value_of(self, name: str) -> str | None:
+        """Return the value that a `name=value` option gives this variable."""
+        return next((option.partition("=")[2] for option in self.options if option.startswith(f"{name}=")), None)
 
     def with_options(self, **values: str | None) -> Request:
         """Return the request with other values for these variables. An empty value removes the option."""
@@ -77,6 +82,16 @@ def of(run: ReportedRun) -> Request:
     )
     options = (*separate.options, *run.get("options", ()))
     return Request(playbook, run["limit"], options, tuple(run.get("tag_options", ())))
+
+
+def of_command(command: str) -> Request | None:
+    """Return the request in a command that `Request` or the catalogue has built. Any other command has none."""
+    playbook = _PLAYBOOK.match(command, len("ansible-playbook "))
+    if not playbook:
+        return None
+    pairs = list(itertools.pairwise(shlex.split(command)))
+    limit = next((value for flag, value in pairs if flag == "-l"), "")
+    return Request(playbook[1], limit, tuple(value for flag, value in pairs if flag == "-e"))
 
 
 def remainder(run: ReportedRun) -> Request:

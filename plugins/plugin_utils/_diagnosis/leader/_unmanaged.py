@@ -55,7 +55,7 @@ def _missing_leader(view: ClusterView) -> list[Finding]:
         command = _catalogue.DIAGNOSE if lacks_candidates else failover_command(standby)
         finding = _findings.make("LEADER_DOWN.follows", None, evidence, {"leader": name}, first=command)
     else:
-        finding = _silent_leader(name, standby, len(witnesses), view)
+        finding = _crashing_leader(name, standby, view) or _silent_leader(name, standby, len(witnesses), view)
     if view.is_managed(name):
         finding = _findings.with_hint(finding, "run_starts_leader", leader=name)
     if standby and not _leader_succession.is_likely_standby(standby, view.cluster):
@@ -64,6 +64,17 @@ def _missing_leader(view: ClusterView) -> list[Finding]:
         finding = _findings.with_hint(finding, "standby_unknown")
     starts_mac = finding.get("first") in (_mac_commands.START, _mac_commands.RESTART)
     return [_findings.with_hint(finding, "mac_returns", leader=name) if starts_mac else finding]
+
+
+def _crashing_leader(name: str, standby: str | None, view: ClusterView) -> Finding | None:
+    """Return the finding for a leader that no start brings back. A check may see it with or without a process."""
+    log = view.leader_log
+    if view.checked_leader != name or not log.start_error:
+        return None
+    evidence = [f"each start ends with {log.start_error}"]
+    names = {"leader": name, "failover": failover_command(standby)}
+    finding = _findings.make("LEADER_DOWN.crashes", None, evidence, names, first=log.search_command())
+    return {**finding, "dead_leader": name}
 
 
 def _silent_leader(name: str, standby: str | None, witness_count: int, view: ClusterView) -> Finding:

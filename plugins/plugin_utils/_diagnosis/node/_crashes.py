@@ -57,12 +57,35 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     if _hit_start_limit(service):
         evidence = [f"the unit {service['name']} is in the state failed", *last_logged(observation)]
         yield _findings.make("START_LIMIT_HIT", node.name, evidence)
+    elif _keeps_being_terminated(observation, crashes):
+        yield _terminated_finding(node, crashes)
     elif loop := _loop(observation, crashes):
         yield from _loop_findings(node, crashes, [loop, *_evidence(observation, crashes)])
     else:
         if crashes:
             yield _crash_finding(node, crashes)
         yield from _restarted_from_outside(node.name, observation)
+
+
+def _keeps_being_terminated(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
+    """Return whether SIGTERM causes frequent exits. The log may only reach back to the last of them."""
+    last = crashes[-LOOP_CRASHES:]
+    if len(last) < LOOP_CRASHES or len({crash["status"] for crash in last}) > 1:
+        return False
+    # RingRift also exits with 0 while it starts, if it finds another orchestrator or manager.
+    has_shut_down = last[-1]["status"] == 0 and (last[-1]["seconds"] or 0.0) > START_SECONDS
+    has_signal = observation["journal"]["sigterm_before_exit"] or last[-1]["status"] == 128 + signal.SIGTERM
+    is_frequent = bool(_loop(observation, crashes)) or _crashes_frequently(observation, crashes)
+    return is_frequent and (has_signal or has_shut_down)
+
+
+def _terminated_finding(node: NodeView, crashes: t.Sequence[Exit]) -> Finding:
+    observation, last = node.observation, crashes[-1]
+    span, ago = (_text.format_duration(max(0.0, observation["time"] - crash["time"])) for crash in (crashes[0], last))
+    evidence = [f"it has exited {len(crashes)} times in {span}; SIGTERM last stopped it {ago} ago"]
+    evidence += _killed_jobs(observation, crashes)
+    show_signals = _commands.log_command(observation, "signal|shutdown")
+    return _findings.make("RESTART_LOOP.terminated", node.name, evidence, first=show_signals)
 
 
 def _evidence(observation: Observation, crashes: t.Sequence[Exit]) -> list[str]:
@@ -72,8 +95,13 @@ def _evidence(observation: Observation, crashes: t.Sequence[Exit]) -> list[str]:
         evidence.insert(1, f"logged shortly before: {journal['shortage_before_exit']}")
     if not (crashes and crashes[-1]["error"]):
         evidence += last_logged(observation)
-    lost = [job["script"] for job in journal["lost_jobs"] if crashes and job["time"] >= crashes[0]["time"]]
-    return [*evidence, f"killed since: {_text.join_names(lost, 3)}"] if lost else evidence
+    return evidence + _killed_jobs(observation, crashes)
+
+
+def _killed_jobs(observation: Observation, crashes: t.Sequence[Exit]) -> list[str]:
+    jobs = observation["journal"]["lost_jobs"]
+    lost = [job["script"] for job in jobs if crashes and job["time"] >= crashes[0]["time"]]
+    return [f"killed since: {_text.join_names(lost, 3)}"] if lost else []
 
 
 def _loop_findings(node: NodeView, crashes: t.Sequence[Exit], evidence: list[str]) -> t.Iterator[Finding]:

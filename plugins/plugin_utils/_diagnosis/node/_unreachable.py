@@ -12,7 +12,6 @@ import typing as t
 
 from ..._base import _text
 from ..._base._changes import TaskFailure
-from ..._base._resource_limits import NO_RESPONSE_IN_TIME
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -39,7 +38,7 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
             evidence += _tailscale.last_contact(name, view)
         cause_name: Cause = "UNREACHABLE.connected" if node["connected"] else "UNREACHABLE.silent"
         if name in view.context.invalid:
-            is_late = NO_RESPONSE_IN_TIME in failure.message
+            is_late = name in view.context.timed_out
             cause_name = "OBSERVATION_INVALID.too_slow" if is_late else "OBSERVATION_INVALID.malformed"
         finding = _findings.make(cause_name, name, evidence, first=failure.command, missed=node["connected"])
         yield _findings.with_cause(finding, cause)

@@ -28,7 +28,7 @@ def checks_needed(key: str, finding: ReportedFinding, snapshot: ClusterSnapshot)
     leader = next(dead_leaders, snapshot["leader"])
     # The voters soon stop naming a dead leader.
     may_be_leader = name == leader or (leader is None and snapshot["quorum"]["ok"])
-    is_leader_dead = finding["cause_name"] == "LEADER_DOWN.exited" or (
+    is_leader_dead = finding["cause_name"] in ("LEADER_DOWN.exited", "LEADER_DOWN.crashes") or (
         finding["code"] == "SERVICE_DOWN" and may_be_leader
     )
     if key == _resolution.QUORUM_LOST or is_leader_dead:

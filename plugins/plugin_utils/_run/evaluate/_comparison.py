@@ -34,6 +34,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         targets=targets,
         unreachable=survey.unreachable,
         invalid=survey.invalid,
+        timed_out=[name for name, result in inputs.observed.items() if result.get("observation_timed_out")],
         lost_long=inputs.lost_long,
         views=inputs.outside,
         leaders=inputs.leaders,

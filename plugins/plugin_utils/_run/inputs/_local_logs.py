@@ -111,7 +111,7 @@ def _read_files(paths: t.Sequence[str]) -> LocalLog:
             error = f"cannot read its log {path}: {exc.strerror}"
     newest = max(written_at.values(), default=0.0)
     current = {path: lines for path, lines in files.items() if newest - written_at[path] <= STALE_SECONDS}
-    return LocalLog(time.time(), current, error)
+    return LocalLog(time.time(), current, error, written_at=written_at)
 
 
 def _last_lines(path: str) -> list[str]:

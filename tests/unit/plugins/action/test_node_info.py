@@ -138,9 +138,10 @@ PLAY = """\
       register: seen
     - copy:
         dest: "{{ playbook_dir }}/{{ inventory_hostname }}.json"
-        content: "{{ {'keys': seen | list, 'told': told | default(''), 'invalid': invalid} | to_json }}"
+        content: "{{ {'keys': seen | list, 'told': told | default(''), 'invalid': invalid, 'late': late} | to_json }}"
       vars:
         invalid: "{{ seen.observation_invalid | default('') }}"
+        late: "{{ seen.observation_timed_out | default(false) }}"
       delegate_to: localhost
       connection: local
 """
@@ -183,6 +184,7 @@ def test_manipulated_nodes_set_no_variables_and_do_not_end_the_run(tmp_path: pat
     for way, reason in LIARS.items():
         seen = json.loads((tmp_path / f"{way}.json").read_text())
         assert bool(seen["invalid"]) == bool(reason) and reason in seen["invalid"], way
+        assert seen["late"] is (way == "drip"), way
         assert seen["told"] == "", way
         assert {"warnings", "deprecations", "ansible_facts"}.isdisjoint(seen["keys"]), way
     assert "\x1b" not in done.stdout + done.stderr

@@ -49,6 +49,7 @@ def test_format_1_is_read_whole(probe):
             {"time": NOW - 500, "since": NOW - 2000, "status": None, "seconds": None, "error": None},
         ],
         "shortage_before_exit": None,
+        "sigterm_before_exit": False,
         "hangs": [NOW - 10000],
         "stalls": [{"time": NOW - 100, "seconds": 7.5, "overloaded": False}],
         "lost_jobs": [{"time": NOW - 498, "pid": 71, "script": "train.py"}],
@@ -75,7 +76,7 @@ def test_format_1_is_read_whole(probe):
 def test_what_cannot_be_used_is_left_out(probe, text):
     empty = {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "errors": [], "forced": [], "starts": []}
     unknown = dict.fromkeys(["unaccepted_seconds", "requested_at", "run_restart_at", "shortage_before_exit"])
-    assert probe(text) == {**empty, **unknown}
+    assert probe(text) == {**empty, **unknown, "sigterm_before_exit": False}
 
 
 @pytest.mark.parametrize(
@@ -92,6 +93,19 @@ def test_what_cannot_be_used_is_left_out(probe, text):
 def test_a_lack_of_resources_just_before_the_last_exit_is_added(probe, age, error, expected):
     line = f"{time.strftime('%F %T', time.localtime(NOW - age))},544 - loops - ERROR - {error}\n"
     assert probe(SAMPLE, **{"/r/logs/p2p.log": line})["shortage_before_exit"] == expected
+
+
+@pytest.mark.parametrize(
+    ("age", "name", "expected"),
+    [(510, "SIGTERM", True), (510, "SIGINT", False), (540, "SIGTERM", False), (400, "SIGTERM", False)],
+    ids=["its own", "another signal", "previous process", "next process"],
+)
+def test_a_sigterm_counts_for_the_process_that_has_logged_it(probe, age, name, expected):
+    text = json.dumps({"format": 1, "exits": [{"time": NOW - 500, "since": NOW - 500, "status": 0, "seconds": 30}]})
+    line = (
+        f"{time.strftime('%F %T', time.localtime(NOW - age))},544 - p2p - WARNING - === SIGNAL RECEIVED: {name} ===\n"
+    )
+    assert probe(text, **{"/r/logs/p2p.log": line})["sigterm_before_exit"] is expected
 
 
 def test_the_stalls_that_the_orchestrator_has_logged_in_the_last_hour_are_added(probe):

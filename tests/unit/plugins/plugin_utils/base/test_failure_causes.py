@@ -64,6 +64,8 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
         ("Task failed: Incorrect sudo password", "Incorrect", "type the password"),
         ("sudo: interactive authentication is required", "interactive", "--ask-become-pass"),
         ("Task failed: Timeout (17s) waiting for privilege escalation prompt:", "Timeout", "sudo true"),
+        ("Task failed: Timeout (17s) waiting for privilege escalation prompt:", "Timeout", "host name to /etc/hosts"),
+        ("Task failed: Timeout (17s) waiting for privilege escalation prompt:", "Timeout", "silent DNS server"),
         (
             "sudo: /etc/sudoers is world writable\nsudo: no valid sudoers sources found, quitting\n"
             "sudo: error initializing audit plugin sudoers_audit",

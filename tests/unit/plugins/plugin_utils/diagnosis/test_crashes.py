@@ -315,3 +315,49 @@ def test_a_lock_is_no_cause_while_the_keeper_is_about_to_clear_it(cluster, ages,
     seen.update(processes=[], view=None, health=None, protection={**(seen["protection"] or {}), "keeper": True})
     seen["locks"] = [{"path": "/r/p2p_supervisor.json", "verdict": "stale", "reason": "its process is gone"}]
     assert bool(apply(_locks.find, "a", seen)) is is_reported
+
+
+@pytest.mark.parametrize(
+    ("status", "seconds", "is_logged", "is_terminated"),
+    [
+        (0, 20.0, True, True),
+        (None, None, True, True),
+        (143, 5.0, False, True),
+        (0, 290.0, False, True),
+        (0, 5.0, False, False),
+        (1, 290.0, False, False),
+    ],
+    ids=["logged", "seen by a watcher", "before its handler", "log too short", "another manager", "crash"],
+)
+def test_repeated_sigterms_lead_to_the_healers(cluster, status, seconds, is_logged, is_terminated):
+    seen = crashing(cluster, test_failover.WORKER, [620, 320, 20], status=status)
+    seen["journal"]["sigterm_before_exit"] = is_logged
+    for event in seen["journal"]["exits"]:
+        event.update(seconds=seconds)
+    (finding,) = apply(_crashes.find, test_failover.WORKER, seen)
+    assert finding["cause_name"] == ("RESTART_LOOP.terminated" if is_terminated else "RESTART_LOOP.crashing")
+    assert ("KeyError" in str(finding["evidence"])) is not is_terminated
+    why = _next_step.next_step(test_failover.report_of(cluster.judge())).why
+    assert ("remote healers" in why) is is_terminated
+    assert ("Fix the error" in why) is not is_terminated
+
+
+def test_one_sigterm_does_not_hide_a_loop_of_crashes(cluster):
+    seen = crashing(cluster, test_failover.WORKER, [620, 320, 20])
+    seen["journal"]["exits"][-1]["status"] = 143
+    assert [item["cause_name"] for item in apply(_crashes.find, "a", seen)] == ["RESTART_LOOP.crashing"]
+
+
+def test_a_managed_leader_with_a_bug_at_its_start_gets_its_error_and_no_restart():
+    leader, error = test_failover.NEW, "NameError: name 'os' is not defined"
+    cluster = test_failover.Cluster().mac_follows(leader).taken_over_by(leader).spread(leader)
+    seen = crashing(cluster, leader, [50, 35, 20])
+    for crash in seen["journal"]["exits"]:
+        crash.update(error=error, seconds=3.0)
+    seen.update(processes=[], view=None, health=None)
+    for other in filter(lambda item: item["view"], cluster.all()):
+        other["view"]["peers"][leader] = {"moved": False, "silent": True, "quiet_for": None, "claims_lead": False}
+    report = test_failover.report_of(cluster.judge(leader))
+    step = _next_step.next_step(report)
+    assert error in " ".join(_screen.report_lines(report))
+    assert step.why.startswith("IMPORTS_BROKEN.bug"), step

@@ -62,7 +62,7 @@ def test_a_diagnosis_does_not_change_the_observations():
 
 
 def test_a_node_that_is_too_slow_for_the_check_is_inspected_without_python():
-    result = diagnose({"gpu1": None}, invalid={"gpu1": "it sent no complete response within 240 s"})
+    result = diagnose({"gpu1": None}, invalid={"gpu1": "it sent no complete response within 240 s"}, timed_out=["gpu1"])
     (finding,) = (finding for finding in result["findings"] if finding["node"] == "gpu1")
     assert finding["cause_name"] == "OBSERVATION_INVALID.too_slow"
     assert "-m raw" in _findings.first_command([finding])

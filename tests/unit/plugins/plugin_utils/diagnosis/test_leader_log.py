@@ -15,10 +15,15 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _node_table, _resolution
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _node_table, _resolution
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _local_logs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import WorkingCluster
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, WORKER
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
+    MAC,
+    NEW,
+    WORKER,
+    report_of,
+)
 
 BUG = "[queue_populator] name 'depth' is not defined"
 LOW_MEMORY = "available VRAM 3.5GB < required 8.0GB for training"
@@ -327,3 +332,62 @@ def test_the_exception_is_the_cause_and_not_a_warning_in_the_quoted_output(mac):
     mac.log(f"Tournament match subprocess error: {output}", 90, 60, 30, level="INFO")
     (finding,) = mac.findings()
     assert "NameError" in finding["evidence"][0]
+
+
+IMPORT_ERROR = "ImportError: cannot import name 'LIMIT'"
+TRACEBACK = f"""Traceback (most recent call last):
+  File "/r/ai-service/scripts/p2p_orchestrator.py", line 90, in <module>
+    from app.config import LIMIT
+{IMPORT_ERROR}
+"""
+
+
+def dead_leader(mac, is_running=False):
+    """Return the finding about the leader, and the next step."""
+    logs = {MAC: _local_logs.read(str(mac.home))[MAC]._replace(is_running=is_running)}
+    for seen in mac.cluster.all():
+        seen["self_reports"] = {}
+    report = report_of(mac.cluster.mac_died().judge(local_logs=logs))
+    (down,) = (item for item in report["after"]["findings"] if item["code"] == "LEADER_DOWN")
+    return down, _next_step.next_step(report)
+
+
+def crash_after_each_start(mac, ages):
+    for age in ages:
+        mac.log(START, age, level="INFO")
+        mac.log("Failed to initialize P2P orchestrator: 'peer'", age - 1)
+        with mac.stdout.open("a") as stream:
+            stream.write("KeyError: 'peer'\n")
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+@pytest.mark.parametrize("error", [IMPORT_ERROR, "KeyError: 'peer'"])
+def test_a_leader_that_crashes_at_each_start_gets_its_error_and_no_restart(mac, error, is_running):
+    mac.log(START, 1000, level="INFO")
+    if error == IMPORT_ERROR:
+        mac.stderr.write_text(TRACEBACK * 3 + "an optional package is missing\n" * 30 * is_running)
+    else:
+        crash_after_each_start(mac, (100, 70, 40, 10))
+        mac.log(START, *[2] * is_running, level="INFO")
+    down, step = dead_leader(mac, is_running)
+    assert (down["cause_name"], down["evidence"]) == ("LEADER_DOWN.crashes", [f"each start ends with {error}"])
+    assert "restart" not in step.why.lower()
+    assert not step.command.changes_something
+    assert error in subprocess.check_output(["sh", "-c", step.command], text=True)
+
+
+@pytest.mark.parametrize("history", ["one crash", "started since", "stopped since", "slow crashes"])
+def test_a_leader_that_may_start_is_not_said_to_crash_at_each_start(mac, history):
+    if history == "one crash":
+        mac.stderr.write_text(TRACEBACK)
+    elif history == "started since":
+        mac.stderr.write_text(TRACEBACK * 3)
+        os.utime(mac.stderr, (time.time() - 100,) * 2)
+        mac.log(START, 60, level="INFO")
+    elif history == "stopped since":
+        crash_after_each_start(mac, (160, 130, 100))
+        mac.log(START, 70, level="INFO")
+        mac.log("Shutdown requested, stopping gracefully...", 10, level="INFO")
+    else:
+        crash_after_each_start(mac, (2800, 1900, 1000, 100))
+    assert dead_leader(mac)[0]["cause_name"] == "LEADER_DOWN.exited"

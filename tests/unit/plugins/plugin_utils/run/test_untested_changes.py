@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _soak, _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
@@ -72,3 +72,20 @@ def test_a_change_that_has_failed_is_not_offered_as_a_repair(failed_at, is_repai
     text = " ".join(_screen.diagnosis_lines(final))
     assert ("stabilize fixes it" in text) is is_repairable
     assert {item["repairable"] for item in final["findings"] if item["code"] == "CONFIG_DRIFT"} == {is_repairable}
+
+
+@pytest.mark.parametrize("failed_at", ["join", "exit"])
+@pytest.mark.parametrize(("lasting", "command"), [([], ""), ([WORKER], "ansible-playbook ringrift.p2p.rollback")])
+def test_an_update_that_was_rolled_back_needs_no_command(failed_at, lasting, command):
+    observed = healthy.cluster(TEXT)
+    observed[WORKER]["observation"]["orchestrator"]["release"] = "older"
+    observed[WORKER]["observation"]["running"]["generation"] = "with the older release"
+    run_plan = plan(observed, orchestrator_update=True)
+    state = acts.state(
+        run_plan, {WORKER: acts.failed(failed_at=failed_at)}, _waves.next_wave(acts.state(run_plan), 0.0)
+    )
+    run = {"required_step": _soak.required_step(state, lasting)}
+    final = _soak.with_failed_change(run_plan, state)["before"]
+    step = _next_step.next_step(_report.build(run_plan["before"], final, {}, run, ["KeyError: 'role'"]))
+    assert step.command == command
+    assert ("Fix the error above" in step.why) == (not command)
