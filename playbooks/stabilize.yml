@@ -19,7 +19,8 @@
         rolespec_validate: false
 
 - name: Observe
-  hosts: p2p
+  # This is the group p2p. A run on a Mac alone checks all of its nodes, whatever the limit.
+  hosts: "{{ lookup('ringrift.p2p.run_hosts') }}"
   strategy: linear
   gather_facts: false
   vars:
@@ -181,6 +182,22 @@
             name: ringrift.p2p.p2p
             tasks_from: ended
             rolespec_validate: false
+
+- name: Restart the Mac
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here unless a task is about a Mac
+      tags: *repairs
+      ansible.builtin.meta: end_play
+      when: p2p_judged.macs | default({}) | length + (p2p_judged_again | default({})).macs | default({}) | length == 0
+    - name: Restart the Mac
+      tags: *repairs
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: mac
+        rolespec_validate: false
 
 - name: Finish the task
   hosts: p2p

@@ -28,6 +28,7 @@ from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
 from ..plugin_utils._run.evaluate import (
     _early_start,
     _evaluation,
+    _mac_plan,
     _recovery,
     _rollback,
     _rollback_text,
@@ -35,8 +36,8 @@ from ..plugin_utils._run.evaluate import (
     _unfinished_rollback,
     _uninstall_text,
 )
-from ..plugin_utils._run.evaluate._survey import EvaluationInputs
-from ..plugin_utils._run.execute import _finalize, _long_wait, _soak, _waves
+from ..plugin_utils._run.evaluate._survey import EvaluationInputs, survey
+from ..plugin_utils._run.execute import _finalize, _long_wait, _mac_check, _soak, _waves
 from ..plugin_utils._run.inputs import (
     _inputs,
     _local_logs,
@@ -150,10 +151,12 @@ class _Check:
         self._refuse_after_other_change()
         run_plan, early = self._evaluate(self._common_inputs()), self.state.early_plan
         if not early:
-            return self._with_plan(run_plan)
+            run_plan, lines = self._with_plan(run_plan)
+            return run_plan, lines + _mac_plan.lines(run_plan)
         remaining = _early_start.remaining_work(run_plan, early)
         lines = self._with_plan(remaining)[1] if remaining["touched"] or remaining["edits"] else []
-        return _early_start.merge_plans(early, remaining), lines
+        run_plan = _early_start.merge_plans(early, remaining)
+        return run_plan, lines + _mac_plan.lines(run_plan)
 
     def _refuse_after_other_change(self) -> None:
         """Raise RunError if this run continues an update, and a node has lost its commit since."""
@@ -254,6 +257,7 @@ class _Check:
             updates=_checkout_update.agreed_revisions(state.checks()),
             others=_inputs.observations(state.others()),
             leaders=state.leader_check(),
+            selected=[] if state.only_restarts_macs else None,
             saved=(self.digest, os.stat(self.source).st_mtime),
             check_mode=action._task.check_mode,
             all_files=self.all_files,
@@ -268,6 +272,9 @@ class _Check:
         find_release = release_finder()
         # A recovery has its own rules for `p2p_gone`, which may name a new machine or a voter without an entry.
         settings: Settings = {**setup["settings"], "p2p_gone": []} if state.recovers else setup["settings"]
+        if state.only_restarts_macs:
+            # The Mac's part of a change of leader comes first, and changes no node.
+            settings = {**settings, "p2p_leader": "", "p2p_gone": []}
 
         def evaluate(generated_secrets: t.Mapping[str, str]) -> RunPlan:
             settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets)
@@ -276,14 +283,20 @@ class _Check:
             )
 
         def is_applied(run_plan: RunPlan) -> bool:
-            if action._task.check_mode or state.only_diagnoses or inputs.previews is not None:
+            changes_no_node = action._task.check_mode or state.only_diagnoses or state.only_restarts_macs
+            if changes_no_node or inputs.previews is not None:
                 return False
             # New secrets are saved even for an outdated plan. Otherwise each plan would be made for different ones.
             starts_round = self.is_first and setup["settings"]["p2p_rotation"]
             return not (starts_round and self._with_plan(run_plan)[0].get("moved"))
 
         file = _secrets_file.SecretsFile(setup["settings"], self.source, action._loader)
-        return _secrets_file.evaluate_with_secrets(file, setup, self.observed, evaluate, self.is_first, is_applied)
+        run_plan = _secrets_file.evaluate_with_secrets(file, setup, self.observed, evaluate, self.is_first, is_applied)
+        if inputs.early or not _mac_check.applies(state):
+            return run_plan
+        facts = survey(self.text, self.source, settings, run_plan.get("selected", setup["scope"]), inputs)
+        run_plan = _run_plan.without_work(run_plan) if state.only_restarts_macs else run_plan
+        return _mac_check.with_macs(run_plan, facts, state, str(task_vars.get("ansible_limit") or ""))
 
     def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
         """Return the run plan and its description. If the saved plan no longer applies, the run plan has no work."""

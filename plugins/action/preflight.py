@@ -32,6 +32,8 @@ class ActionModule(_task_context.RunAction):
             raise AnsibleActionFail(NO_CLUSTER)
         if not is_own_limit or set(selected).intersection(groups["p2p"]):
             return {"changed": False}
+        if _limit.is_task_on_macs(_command_line.playbook_names(), selected, groups):
+            return {"changed": False}
         task = _task_context.task_of(self)
         reasons = _task_context.rendered_variable(self, RunState.load(task_vars), selected, "p2p_excluded_reason")
         sentence = _command_line.respelled(_limit.why_no_node(limit, {name: reasons.get(name) for name in selected}))

@@ -30,7 +30,16 @@ from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.evaluate import _protect, _rollback
-from ..plugin_utils._run.execute import _finalize, _fulfilment, _later_runs, _long_wait, _schedule_trial, _soak, _waves
+from ..plugin_utils._run.execute import (
+    _finalize,
+    _fulfilment,
+    _later_runs,
+    _long_wait,
+    _mac_outcome,
+    _schedule_trial,
+    _soak,
+    _waves,
+)
 from ..plugin_utils._run.inputs import _command_line, _inputs, _task_context
 
 OPTIONS: dict[str, object] = {
@@ -193,6 +202,8 @@ class ActionModule(_task_context.ControllerAction):
             if run["lasting"] and "first_run" in judgement.get("trial", {}):
                 run["first_run"] = judgement["trial"]["first_run"]
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
+            if "progress" in run and not (run["required_step"] or run["other_run"]):
+                run["required_step"] = _mac_outcome.next_step(state, run["progress"])
             if state.recovers and final_plan:
                 run["required_step"] = final_plan.get("required_step") or run["required_step"]
         elif not run["required_step"]:

@@ -35,11 +35,14 @@ options:
       - V(revert) returns the waves that roll back a change with which a node has not stayed up.
       - V(end) returns whether the run waits for the cluster, and which watchdogs are restored.
       - V(sharing) returns the hosts file that each node gets as the last step.
+      - V(mac) returns the Mac that restarts after the nodes, and V(mac_confirmation) what the nodes then confirm.
       - V(purge) returns the nodes from which the collection has been uninstalled.
       - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
         the voters.
     type: str
-    choices: [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, purge, paused, resumed]
+    choices:
+      [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, mac, mac_confirmation, purge,
+       paused, resumed]
     required: true
 """
 

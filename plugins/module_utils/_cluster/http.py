@@ -243,13 +243,13 @@ def _epoch_seconds(date: str | None) -> float | None:
 def get(address: str, path: str, timeout: float) -> Response:
     """Send a GET request. `timeout` covers the name lookup, the connection and the whole response."""
     response = _request("GET", address, path, timeout, _JSON_HEADERS)
-    token = read_token(secrets.TOKEN_FILE) if response.status == 401 and _is_own(address) else None
+    token = read_token(secrets.TOKEN_FILE) if response.status == 401 and is_own(address) else None
     if token is None or listeners.untrusted_users(split_host_port(address, DEFAULT_PORT)[1]) != set():
         return response
     return _request("GET", address, path, timeout, {**_JSON_HEADERS, "Authorization": f"Bearer {token}"})
 
 
-def _is_own(address: str) -> bool:
+def is_own(address: str) -> bool:
     """Return whether an address is on this machine: loopback, or one of its own IP addresses."""
     host = split_host_port(address, DEFAULT_PORT)[0]
     if kind(host) == "loopback":
@@ -274,7 +274,7 @@ def post_json(address: str, path: str, body: object, timeout: float, token: str 
     """Send a POST request with a JSON body. Raises ValueError if a `token` would go to another machine."""
     headers = {"Accept": "application/json", "Content-Type": "application/json"}
     if token:
-        if not _is_own(address):
+        if not is_own(address):
             raise ValueError(f"{address}: the token is not sent to another machine")
         headers["Authorization"] = f"Bearer {token}"
     return _request("POST", address, path, timeout, headers, json.dumps(body).encode())[:3]

@@ -163,12 +163,12 @@ class _Descendants:
             source = procfs.descriptor_target(pid, 0, self._procfs_at) or ""
             # As in `exec python ... > >(tee log)`.
             writes_log = source.startswith("pipe:") and source in outputs
-            if writes_log or self._is_helper(process):
+            if writes_log or is_helper(process.argv, process.executable, self._now - process.started_at):
                 has_helper = True
                 continue
             is_server = _FORK_SERVER in " ".join(process.argv or ()) and _FORK_SERVER not in " ".join(parent.argv or ())
             is_infrastructure = is_server or command.is_keeper(process) or command.kind_of_process(process)
-            if is_infrastructure or _only_runs_commands(process):
+            if is_infrastructure or only_runs_commands(process.argv, process.executable):
                 below, runs_helper = self._jobs_below(process)
                 jobs += below
                 has_helper = has_helper or runs_helper
@@ -178,19 +178,21 @@ class _Descendants:
                 jobs.append(Job(pid, process.start_ticks, OTHER, started_at=process.started_at))
         return jobs, has_helper
 
-    def _is_helper(self, process: procfs.Process) -> bool:
-        script = command.script_of(process.argv, process.executable)[1] or ""
-        name = os.path.basename(script)
-        if _HELPER_COMMANDS.search(" ".join(process.argv or ())) or START_SCRIPT.fullmatch(script):
-            return True
-        if _TRANSFERS.fullmatch(name):
-            return self._now - process.started_at < MIN_TRANSFER_SECONDS
-        return name in _NO_JOBS or _HELPERS.fullmatch(name) is not None
+
+def is_helper(argv: t.Sequence[str] | None, executable: str | None, seconds: float) -> bool:
+    """Return whether a descendant of the orchestrator that has run for this long is a helper, and so no job."""
+    script = command.script_of(argv, executable)[1] or ""
+    name = os.path.basename(script)
+    if _HELPER_COMMANDS.search(" ".join(argv or ())) or START_SCRIPT.fullmatch(script):
+        return True
+    if _TRANSFERS.fullmatch(name):
+        return seconds < MIN_TRANSFER_SECONDS
+    return name in _NO_JOBS or _HELPERS.fullmatch(name) is not None
 
 
-def _only_runs_commands(process: procfs.Process) -> bool:
+def only_runs_commands(argv: t.Sequence[str] | None, executable: str | None) -> bool:
     """Return whether a process is a wrapper such as `timeout`, or a shell without a script."""
-    interpreter, script = command.script_of(process.argv, process.executable)
+    interpreter, script = command.script_of(argv, executable)
     if interpreter:
         return interpreter == "shell" and script is None
     return _WRAPPERS.fullmatch(os.path.basename(script or "")) is not None
@@ -218,7 +220,8 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
         adopter = _adopter(process, proc_root)
         if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
             family = [other for other, _kind in candidates.values() if _is_descendant(other.pid, [pid], proc_root)]
-            job = Job(pid, process.start_ticks, kind, adopter == 1, any(map(_may_train, family)))
+            trains = any(may_train(other.argv, other.executable) for other in family)
+            job = Job(pid, process.start_ticks, kind, adopter == 1, trains)
             jobs.append(job._replace(adopted_by_keeper=adopter not in (None, 1), started_at=process.started_at))
     return jobs
 
@@ -252,10 +255,10 @@ def _cpu_seconds(pid: int, proc_root: str) -> float:
     return cpu_ticks(pid, proc_root) / os.sysconf("SC_CLK_TCK")
 
 
-def _may_train(process: procfs.Process) -> bool:
+def may_train(argv: t.Sequence[str] | None, executable: str | None = None) -> bool:
     """Return whether the name of a program does not rule out a training, which may well read `data/selfplay`."""
-    script = command.script_of(process.argv, process.executable)[1]
-    name = os.path.basename(script) if script else " ".join((process.argv or [])[1:])
+    script = command.script_of(argv, executable)[1]
+    name = os.path.basename(script) if script else " ".join((argv or [])[1:])
     return "train" in name.lower() or _kind_in(name) != "selfplay"
 
 

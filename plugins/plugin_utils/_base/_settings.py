@@ -25,6 +25,8 @@ Rotation = t.Literal["both", "new"]
 # The playbooks that each do one task, and end with its result.
 Task = t.Literal["setup", "update", "restart", "uninstall"]
 TASKS: tuple[Task, ...] = t.get_args(Task)
+# These also change the Mac on which they run.
+MAC_TASKS: tuple[Task, ...] = ("restart", "update", "setup")
 # One role, or {minimum video memory in GB: role}.
 GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
 

@@ -19,7 +19,7 @@ ObstacleName = t.Literal[
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
-    "worker_as_leader", "standby_unknown", "mac_restart", "mac_returns", "mac_sleeps",
+    "worker_as_leader", "standby_unknown", "mac_restart", "mac_returns", "mac_sleeps", "mac_ahead",
 ]  # fmt: skip
 
 
@@ -141,6 +141,7 @@ HINTS: dict[Hint, str] = {
     "worker_as_leader": "No voter can take over now. As leader, <standby> takes no training or self-play work.",
     "standby_unknown": "A check of all nodes proposes a node for that.",
     "mac_restart": "This restarts it there: `<restart>`",
+    "mac_ahead": "No run moves its checkout back. To do that, as after a rollback, first run `<switch>` on <leader>.",
     "mac_returns": "After a failover, <leader> returns as a second leader. To start it, run this on <leader>:",
     "mac_sleeps": "Sleep has the same effect: `pmset -g log` lists it, and `sudo pmset -a sleep 0` turns idle sleep "
     "off.",

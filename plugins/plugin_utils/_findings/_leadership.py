@@ -128,7 +128,8 @@ CAUSES: dict[Cause, Entry] = {
     "LEADER_DOWN.follows": Entry(
         "critical",
         "The preferred leader is running but does not lead",
-        "Name <leader> as `preferred_leader` in its own hosts file and restart it, or choose another leader.",
+        "Restart <leader> with its name as `preferred_leader` in its own hosts file, or choose another leader. For a "
+        "Mac, run the command there.",
         first=STABILIZE.with_options("-e p2p_leader=<node>"),
         headline="The preferred leader <leader> is running but does not lead.",
         fails_run=True,
@@ -148,8 +149,8 @@ CAUSES: dict[Cause, Entry] = {
         "A Mac acts as a second leader",
         "To hand leadership to <machine>, run `<failover>`. To keep <leader> instead, run this on <machine>:",
         "Check that nothing else on the machine sets RINGRIFT_IS_COORDINATOR or restores its old hosts file.",
-        first=Command("<step-down-command>", "changes"),
-        headline="<machine> leads although <leader> should, and runs cannot change it.",
+        first=RESTART_NODE,
+        headline="<machine> leads although <leader> should, and only a run on <machine> can change it.",
         fails_run=True,
     ),
     "LEADER_UNMANAGED.other": Entry(

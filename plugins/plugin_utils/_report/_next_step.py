@@ -143,6 +143,8 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     refused = next((group for group in findings.manual if group["cause_name"] == "NO_WORK.refused"), None)
     if is_done and refused:
         return _manual_step(refused)
+    if run["rollback"] and report["changes"] and not run["check_mode"] and findings.outdated_leader:
+        return _manual_step(findings.outdated_leader)
     if is_done and run["limit"] and "update" in _goals(run) and run["progress"].get("others", True):
         return _continuation("Update the other nodes", _unlimited_command(run))
     if is_done and run.get("leader") and missing and _are_unmanaged(missing, report):
@@ -185,6 +187,9 @@ def _waiting_step(report: Report, names: list[str]) -> NextStep:
     request = _request.as_task(_request.remainder(run), run)
     if run.get("busy") != "keep_trainings" and set(names).intersection(run.get("selfplay", ())):
         return _continuation("Finish the run on the skipped nodes", request.command)
+    if "waited" in run and _are_unmanaged(names, report):
+        why = f"Finish on {nodes}, which a wait never restarts"
+        return _continuation(why, request.with_options(p2p_busy_wait=None).command, True)
     if not _result.remaining(report, "jobs") and "progress" in run:
         return _held_step(run, request)
     kept = [name for name in _result.remaining(report, "jobs") if report["after"]["nodes"][name].get("keeps_jobs")]
@@ -336,6 +341,9 @@ class _OpenFindings:
         self.manual = [
             group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
         ]
+        self.outdated_leader = next(
+            (group for group in self.groups if group["cause_name"] == "REVISION_SKEW.leader_differs"), None
+        )
         unprotected = [group for group in self.groups if group["code"] == "UNPROTECTED"]
         self.protected_in_place = [group for group in unprotected if group["cause_name"] == "UNPROTECTED.no_keeper"]
         self.protected_by_run = [group for group in unprotected if group not in self.protected_in_place]

@@ -25,7 +25,7 @@ from .._hosts_file._spelling import Correction
 from .._node_files._operator_settings import Change
 from .._node_files._types import CheckoutArguments, LockArguments, ReleaseArguments
 from ._job_types import JobAtRisk, TrainingRisk
-from ._types import Remaining
+from ._types import Remaining, RemainingReason
 
 
 class ProbePlan(t.TypedDict):
@@ -300,7 +300,49 @@ class TrialPart(t.TypedDict, total=False):
     others: list[str]
 
 
+class MacObstacle(t.TypedDict):
+    """Why a run does not restart a Mac."""
+
+    reason: RemainingReason
+    detail: str
+    # What the operator can do about it, as in `required_step`. It is empty if the other nodes come first.
+    step: list[str]
+
+
+class HostsSource(t.TypedDict):
+    """The cluster's hosts file. It is the operator's own unless a voter, the `node`, has a newer one."""
+
+    node: str | None
+    path: str
+    digest: str
+    modified: float
+
+
+class MacPlan(t.TypedDict):
+    """What a task does on a Mac (`_mac_plan`)."""
+
+    # Why it has to restart. This is empty if it need not.
+    reason: str
+    obstacle: MacObstacle | None
+    pid: int | None
+    port: int
+    endpoints: dict[str, list[str]]
+    # Who should lead, and whether the Mac led at the check.
+    leader: str | None
+    led: bool
+    # The managed node that still has to step down or take over afterwards.
+    hands_over: str | None
+    # In an update: the nodes' commit, the revision that the operator has requested, and the checkout's commit.
+    commit: str | None
+    revision: str
+    head: str | None
+    hosts_source: HostsSource
+
+
 class OptionalPart(t.TypedDict, total=False):
+    macs: dict[str, MacPlan]
+    # The run adds a machine or corrects which work a node gets, which the leader only learns at its start.
+    changes_workers: bool
     trial: TrialPart
     housekeeping: dict[str, Housekeeping]
     # Why the run does nothing: a change of voters or of the leader is refused, or its saved plan is outdated.

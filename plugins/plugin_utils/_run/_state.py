@@ -24,11 +24,13 @@ from .._base._task_results import (
     TaskResult,
 )
 from .._report._run_types import RunPlan, RunSetup
-from ._types import Confirmation, FollowUpChecks, HeldLeases, NodeWait, SetupResult, Wave
+from ._types import Confirmation, FollowUpChecks, HeldLeases, MacResult, MacTurn, NodeWait, SetupResult, Wave
 
 _Variables = t.Mapping[str, t.Any]
 # The variable that tells a run which one it continues.
 CONTINUES = "__p2p_continues"
+# The variable with the hosts that the limit of the command line selects, including Macs.
+LIMITED_TO = "__p2p_limited_to"
 FIRST_CHECK, FINAL_CHECK = "p2p_observed", "p2p_observed_again"
 # The steps at the end of a run, each of which is a task of its own.
 _FINAL_STEPS: dict[StepName, str] = {
@@ -84,6 +86,12 @@ class RunState:
         leader_edit: HostsFileResult = variables.get("__p2p_leader_edited") or {}
         self.leader_edit = HostsFileResult() if leader_edit.get("skipped") else leader_edit
         self.controller_setup: SetupResult = variables.get("__p2p_controller_setup") or {}
+        self.limited_to: list[str] | None = variables.get(LIMITED_TO)
+        self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}
+        self.mac_restart: MacResult = variables.get("__p2p_mac_restarted") or {}
+        self.mac_confirmation: HealthResult = variables.get("__p2p_mac_confirmed") or {}
+        # The newer hosts file that the Mac gets, in Base64.
+        self.voters_hosts_file: str = (variables.get("__p2p_voters_hosts_file") or {}).get("content") or ""
         # The nodes that a task waits for after its first report, and the run that this one continues.
         self.awaited: list[str] = (variables.get("p2p_report_written") or {}).get("awaited") or []
         self.continues: str | None = variables.get(CONTINUES)
@@ -133,6 +141,11 @@ class RunState:
     def early_plan(self) -> RunPlan | None:
         """The run plan that has started workers during the heartbeat wait, or None if none were started."""
         return self.plan if (self._variables.get("p2p_judged") or {}).get("early") else None
+
+    @property
+    def only_restarts_macs(self) -> bool:
+        """Whether the limit selects no managed node, so that the run checks all of them and changes none."""
+        return self.limited_to is not None and set(self.limited_to).isdisjoint(self.setup["scope"])
 
     @property
     def lease_id(self) -> str:
@@ -196,6 +209,7 @@ class RunState:
         steps = _changes.steps_of_tasks(_changes.CONTROLLER, on_controller)
         for name in dict.fromkeys([*self.outcomes, *others]):
             steps += [*self.node(name).outcome.steps, *_changes.steps_of_tasks(name, self.node(name).final_steps)]
+        steps += _changes.steps_of_tasks(self.mac_turn.get("name", ""), {"restarted": self.mac_restart})
         return list(filter(_changes.is_notable, steps))
 
     def connected_before(self) -> list[str]:

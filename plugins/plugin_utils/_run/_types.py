@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from .._base._task_results import TaskResult
+from .._report._run_types import MacObstacle, MacPlan
 from .._report._types import SetupStep
 
 
@@ -104,6 +105,20 @@ class SetupResult(TaskResult, total=False):
 
     notes: list[str]
     setup_step: SetupStep | None
+
+
+class MacTurn(t.TypedDict, total=False):
+    """The Mac that restarts after the nodes. This is empty if none does."""
+
+    name: str
+    plan: MacPlan
+    reads_hosts_file: bool
+
+
+class MacResult(TaskResult, total=False):
+    """The result of `restart_mac`. It has an obstacle if that has only shown just before the stop."""
+
+    obstacle: MacObstacle
 
 
 class NodeWait(t.TypedDict, total=False):

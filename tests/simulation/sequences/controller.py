@@ -202,7 +202,7 @@ class Run:
             scope = {**inherited, **play.get("vars", {})}
             if "ansible.builtin.import_playbook" in play:
                 self._playbook(play["ansible.builtin.import_playbook"], scope)
-            elif play["hosts"] == "p2p":
+            elif play["hosts"] != "localhost:all":
                 self.play, self.active = types.SimpleNamespace(vars=scope), list(self.hosts)
                 self._tasks(play["tasks"], self.hosts, scope)
 

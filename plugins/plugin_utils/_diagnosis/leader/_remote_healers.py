@@ -38,7 +38,7 @@ def find(view: ClusterView) -> list[Finding]:
         evidence.append(f"{leader} cannot be checked; set {switches} to 0 there, for its next start")
         if _mac_commands.is_mac(leader, view.cluster):
             # On a line of its own, because the report shortens long lines.
-            evidence.append(f"run on {leader}: `{_mac_commands.set_variables(HEALER_SWITCHES, '0')}`")
+            evidence.append(f"add them to its launchd agent, and run on {leader}: `{_mac_commands.restart(leader)}`")
     cause: Cause = "REMOTE_HEALER.switched_on" if can_switch_off else "REMOTE_HEALER.no_switch"
     return [_findings.make(cause, None, [*evidence, AUTO_DEPLOYER])]
 

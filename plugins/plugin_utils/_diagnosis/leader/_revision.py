@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report an unmanaged leader that runs other code than the nodes, because no run can update it. Pure.
+"""Report an unmanaged leader that runs other code than the nodes, which a run elsewhere can't update. Pure.
 
 RingRift's orchestrator determines its version once, when it starts, and reports it in `/status` as `self.version`. That
 is `<branch>@<abbreviated commit>`, unless RINGRIFT_BUILD_VERSION replaces it or git fails.
@@ -14,7 +14,7 @@ import re
 import typing as t
 
 from ..._base._command import Command
-from ..._findings import _findings
+from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
@@ -74,11 +74,15 @@ def _most_common(revisions: t.Iterable[str | None]) -> str | None:
 def _finding(cause: Cause, leader: str, cluster: Cluster, revision: str | None, evidence: str) -> Finding:
     """Return the finding with the command that updates the leader to `revision`, or else to its remote's branch."""
     git = f"git -C {_mac_commands.folder_of(leader, cluster) or '<ai-service>'}"
-    # A fast-forward can't lose the operator's own commits or changes on that machine.
-    command = f"{git} fetch && {git} merge --ff-only {revision}" if revision else f"{git} pull --ff-only"
     if _mac_commands.is_mac(leader, cluster):
-        command += f" && {_mac_commands.RESTART}"
-        instruction = f"to update and restart it, run on {leader}: `{command}`"
-    else:
-        instruction = f"to update it, run `{command}` on {leader}, and then restart its orchestrator"
-    return _findings.make(cause, leader, [evidence, instruction], {"leader": leader}, first=Command(command, "changes"))
+        is_due = cause != "REVISION_SKEW.leader_not_updated"
+        command = _mac_commands.update(leader) if is_due else _catalogue.UPDATE_ALL
+        finding = _findings.make(cause, leader, [evidence], {"leader": leader}, first=command)
+        if cause != "REVISION_SKEW.leader_differs":
+            return finding
+        switch = f"{git} switch --detach {str(revision)[:12]}"
+        return _findings.with_hint(finding, "mac_ahead", leader=leader, switch=switch)
+    # A fast-forward can't lose the operator's own commits or changes on that machine.
+    line = f"{git} fetch && {git} merge --ff-only {revision}" if revision else f"{git} pull --ff-only"
+    instruction = f"to update it, run `{line}` on {leader}, and then restart its orchestrator"
+    return _findings.make(cause, leader, [evidence, instruction], {"leader": leader}, first=Command(line, "changes"))

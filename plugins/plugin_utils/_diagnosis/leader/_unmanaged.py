@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import shlex
 
+from ....module_utils._starts.invocation import DEFAULT_PORT
 from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation import _facts, _presence
+from ..._hosts_file._types import Cluster
+from ..._observation import _facts, _presence, _tokens
 from ..._observation._presence import Presence
 from ..._plan import _leader_succession
 from .. import _mac_commands
@@ -50,9 +52,10 @@ def _missing_leader(view: ClusterView) -> list[Finding]:
     standby = None if lacks_candidates else view.plan["standby"]
     if _presence.presence_of(name, views) is Presence.FOLLOWS:
         evidence = [f"{name} responds as a follower; it leads only if its own hosts file names it when it starts"]
-        if _mac_commands.is_mac(name, view.cluster):
-            evidence.append(f"to make it lead, run `{failover_command(name)}`, which prints the command for {name}")
         command = _catalogue.DIAGNOSE if lacks_candidates else failover_command(standby)
+        if _mac_commands.is_mac(name, view.cluster):
+            evidence.append(f"to make another node the leader instead, run `{failover_command(standby)}`")
+            command = _mac_commands.restart(name)
         finding = _findings.make("LEADER_DOWN.follows", None, evidence, {"leader": name}, first=command)
     else:
         finding = _crashing_leader(name, standby, view) or _silent_leader(name, standby, len(witnesses), view)
@@ -62,7 +65,7 @@ def _missing_leader(view: ClusterView) -> list[Finding]:
         finding = _findings.with_hint(finding, "worker_as_leader", standby=standby)
     if lacks_candidates:
         finding = _findings.with_hint(finding, "standby_unknown")
-    starts_mac = finding.get("first") in (_mac_commands.START, _mac_commands.RESTART)
+    starts_mac = finding.get("first") == _mac_commands.restart(name)
     return [_findings.with_hint(finding, "mac_returns", leader=name) if starts_mac else finding]
 
 
@@ -101,7 +104,7 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
     }
     is_mac = _mac_commands.is_mac(name, view.cluster)
     if is_mac:
-        commands.update({"LEADER_DOWN.exited": _mac_commands.RESTART, "LEADER_DOWN.silent": _mac_commands.START})
+        commands["LEADER_DOWN.exited"] = commands["LEADER_DOWN.silent"] = _mac_commands.restart(name)
     elif view.is_managed(name):
         commands["LEADER_DOWN.silent"] = _findings.on_nodes(_catalogue.PING, [name])
     finding = _findings.make(cause, None, evidence, {"leader": name, "failover": failover}, first=commands.get(cause))
@@ -110,7 +113,7 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
         finding["stall"] = _stalls.ongoing(name, [_presence.stalled_for(name, view.observed) or 0.0])
     can_start = cause in ("LEADER_DOWN.exited", "LEADER_DOWN.silent")
     return (
-        _findings.with_hint(finding, "mac_restart", restart=_mac_commands.RESTART)
+        _findings.with_hint(finding, "mac_restart", restart=_mac_commands.restart(name))
         if is_mac and not can_start
         else finding
     )
@@ -135,13 +138,22 @@ def _second_leaders(leader: str, view: ClusterView) -> list[Finding]:
             continue
         cause: Cause
         if _mac_commands.is_mac(name, cluster):
-            cause, command = "LEADER_UNMANAGED.mac", _mac_commands.set_leader(name, leader, cluster, observations)
+            cause, command = "LEADER_UNMANAGED.mac", _mac_commands.restart(name)
         else:
-            cause, command = (
-                "LEADER_UNMANAGED.other",
-                _mac_commands.reset_command(name, cluster, observations, "<token>"),
-            )
+            cause, command = "LEADER_UNMANAGED.other", _reset_command(name, cluster, observations)
         names = {"machine": name, "leader": leader, "failover": failover_command(name)}
         evidence = [f"{name} acts as leader, but {leader} should lead"]
-        findings.append(_findings.make(cause, name, evidence, names, first=Command(command, "changes")))
+        findings.append(_findings.make(cause, name, evidence, names, first=command))
     return findings
+
+
+def _reset_command(name: str, cluster: Cluster, observations: _facts.Observations) -> Command:
+    """Return the command that clears the forced-leader flag as soon as the restarted orchestrator responds."""
+    host, tokens = cluster["hosts"].get(name), _tokens.tokens_in_use(observations)
+    relevant = [tokens[name]] if name in tokens else tokens.values()
+    url = f"http://127.0.0.1:{host['port'] if host else DEFAULT_PORT}/election/reset"
+    curl = "curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d '{}'"
+    if all(value == _tokens.NO_TOKEN for value in relevant):
+        return Command(f"{curl} {url}", "changes")
+    # `ps` would show an argument of curl, but not one of the shell's own printf.
+    return Command(f"printf 'Authorization: Bearer %s' \"<token>\" | {curl} -H @- {url}", "changes")

@@ -25,8 +25,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
         return
     leader = known["leader"]
     command = _findings.on_nodes(_catalogue.RESTART_NODE, [leader])
-    if not view.is_managed(leader):
-        command = _mac_commands.RESTART if _mac_commands.is_mac(leader, view.cluster) else _catalogue.DIAGNOSE
+    if not (view.is_managed(leader) or _mac_commands.is_mac(leader, view.cluster)):
+        command = _catalogue.DIAGNOSE
     for name in view.active:
         if change := pending_change(view, name):
             evidence = [f"{leader} read the hosts file before {change}"]

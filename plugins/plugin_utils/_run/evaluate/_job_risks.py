@@ -16,7 +16,7 @@ from ....module_utils._service.operation import plan_stop_and_start
 from ..._diagnosis._types import Diagnosis
 from ..._observation import _running_work
 from ..._report._job_types import JobAtRisk, TrainingRisk
-from ..._report._run_types import JobsPart, NodeWork
+from ..._report._run_types import JobsPart, NodeWork, RunPlan
 from . import _leader_forecast, _node_work
 from ._leader_change import Effects
 from ._node_work import Nodes
@@ -126,6 +126,15 @@ def plan(
         "training_risk": risk,
     }
     return part, node_work
+
+
+def with_leader_restart(run_plan: RunPlan, survey: Survey, changes_leader: bool) -> RunPlan:
+    """Add the results that the restart of an unmanaged leader puts at risk."""
+    forecast = JobForecast(survey, {})
+    reported = {name: _reported_to_leader(forecast.running(name), changes_leader) for name in survey.observations}
+    at_risk = {**{name: jobs for name, jobs in reported.items() if jobs}, **run_plan["at_risk"]}
+    is_possible = at_risk or _has_unchecked_workers(survey)
+    return {**run_plan, "at_risk": at_risk, "training_risk": "possible" if is_possible else "if_started"}
 
 
 def _may_be_urgent(work: NodeWork) -> bool:

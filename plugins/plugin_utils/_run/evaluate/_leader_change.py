@@ -169,7 +169,7 @@ def refusals(
         stepping_down = effects.stepping_down - obstacles.jobs.keys()
         # A leader that is cut off can't be relied on to lead, so it is not among `leaders`. But it may come back.
         remaining = {*leaders, *filter(None, [obstacles.cut_off])} - stepping_down - added
-        found = [_why_still_leading(name, obstacles, cluster, observations) for name in sorted(remaining)]
+        found = [_why_still_leading(name, leader, obstacles, cluster, observations) for name in sorted(remaining)]
         if len(added) > 1:
             found.append(Refusal(f"{' and '.join(sorted(added))} would lead side by side."))
     else:
@@ -199,8 +199,11 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
     if presence is Presence.SILENT:
         if not host:
             return Refusal(f"it is not in {cluster['source']}, and no node receives its heartbeats. Check the name.")
+        reason = "it does not respond, and no node receives its heartbeats. Start its orchestrator, then run again."
+        if not _mac_commands.is_mac(leader, cluster):
+            return Refusal(reason)
         return Refusal(
-            "it does not respond, and no node receives its heartbeats. Start its orchestrator, then run again."
+            reason, f"To start {leader} as the leader, run this on it", _mac_commands.set_leader(leader, leader)
         )
     role = (
         "its heartbeats do not show that it leads" if presence is Presence.HEARTBEAT_ONLY else "it runs as a follower"
@@ -208,11 +211,14 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
     reason = f"{role}, and runs cannot configure it."
     if not _mac_commands.is_mac(leader, cluster):
         return Refusal(f"{reason} Set it as `preferred_leader` in its own hosts file and restart it, then run again.")
-    command = _mac_commands.set_leader(leader, leader, cluster, observations)
-    return Refusal(reason, f"To make {leader} lead, run this on it. Then repeat the run", Command(command, "changes"))
+    return Refusal(
+        f"{role}.", f"To make {leader} lead, begin with this on it", _mac_commands.set_leader(leader, leader)
+    )
 
 
-def _why_still_leading(name: str, obstacles: Obstacles, cluster: Cluster, observations: Observations) -> Refusal:
+def _why_still_leading(
+    name: str, successor: str | None, obstacles: Obstacles, cluster: Cluster, observations: Observations
+) -> Refusal:
     is_stalled = _presence.stalled_for(name, observations) is not None
     if name == obstacles.cut_off and not (is_stalled or name in obstacles.running_here):
         return Refusal(
@@ -223,17 +229,12 @@ def _why_still_leading(name: str, obstacles: Obstacles, cluster: Cluster, observ
             else NO_COMMAND,
         )
     if not _providers.is_managed(cluster["hosts"].get(name)):
-        reason = f"{name} still leads, and runs cannot change it. Stop its orchestrator there, then run again."
+        reason = f"{name} still leads, and this run cannot change it."
         if is_stalled or name == obstacles.cut_off:
-            reason = (
-                f"{name} is stalled or cut off, and leads again when it continues. Stop its orchestrator there, then "
-                "run again."
-            )
-        if not _mac_commands.is_mac(name, cluster):
-            return Refusal(reason)
-        return Refusal(
-            reason, f"To stop the orchestrator on {name}, run this on it. Then repeat the run", _mac_commands.STOP
-        )
+            reason = f"{name} is stalled or cut off, and leads again when it continues."
+        if not (successor and _mac_commands.is_mac(name, cluster)):
+            return Refusal(f"{reason} Stop its orchestrator there, then run again.")
+        return Refusal(reason, f"To make {name} step down, run this on it", _mac_commands.set_leader(name, successor))
     if name in obstacles.jobs and name not in obstacles.unchanged:
         return Refusal(
             f"{name} still leads, and the restart that ends this would kill its jobs ({obstacles.jobs[name]}). Wait "

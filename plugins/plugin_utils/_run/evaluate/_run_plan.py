@@ -266,7 +266,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
 def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:
     """Return a run plan without work, because the preconditions of the saved plan have changed."""
     heading = f"the cluster has changed since the plan {plan['id']} was made:"
-    return {**without_work(run_plan), "moved": [heading, *reasons]}
+    return {**without_work(run_plan), "macs": {}, "moved": [heading, *reasons]}
 
 
 def failed_run_plan(

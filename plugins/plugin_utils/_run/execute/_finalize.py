@@ -15,7 +15,7 @@ from ..._base._task_results import HealthResult, TaskResult, observation_of
 from ..._plan import _raft
 from ..._report._run_types import RunPlan
 from .._state import RunState
-from . import _soak, _waves
+from . import _mac_outcome, _soak, _waves
 
 # What remains wrong if a step at the end of a run fails.
 CLEANUP_PROBLEMS: dict[StepName, str] = {
@@ -223,7 +223,7 @@ def run_problems(state: RunState) -> list[str]:
     messages = evaluation_error(run_plan) + [*run_plan.get("moved", ()), *run_plan.get("refusals", ())]
     messages += describe_skipped_nodes(run_plan)
     messages += [f"{name} is skipped: {why['detail']}" for name, why in _waves.held_nodes(state).items()]
-    messages += failures(state)
+    messages += [*failures(state), *_mac_outcome.problems(state)]
     # Outside a rollback, a skipped restart is reported as a finding.
     for name, outcome in state.outcomes.items():
         if outcome.restart.get("left") and run_plan["nodes"][name]["back"]:
@@ -251,7 +251,7 @@ def failures(state: RunState) -> list[str]:
     messages += [_changes.failure_reason(result) for result in on_controller if result.get("failed")]
     if state.health_wait.get("reached") is False:
         messages.append(f"the cluster did not become healthy in time: {state.health_wait.get('reason')}")
-    return messages
+    return messages + _mac_outcome.failures(state)
 
 
 def _problems_of_node(state: RunState, name: str, not_started: bool) -> list[str]:

@@ -17,7 +17,7 @@ from ..._report import _job_text, _request
 from ..._report._types import Goal, Progress, Remaining
 from .._state import RunState
 from ..inputs import _inputs
-from . import _waves
+from . import _mac_outcome, _waves
 
 
 def goals(state: RunState) -> list[Goal]:
@@ -58,7 +58,7 @@ def progress(state: RunState) -> Progress:
     if len(commits) == 1 and all(commits):
         result["commit"] = commits.pop()
         result["others"] = state.plan.get("trial", {}).get("others", [])
-    return result
+    return _mac_outcome.with_macs(result, state)
 
 
 def uninstalled_nodes(state: RunState) -> list[str]:

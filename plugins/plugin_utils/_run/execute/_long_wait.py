@@ -28,6 +28,10 @@ def awaited_nodes(report: Report) -> list[str]:
     return _result.remaining(report, "jobs") if _result.status(report) == "unfinished" else []
 
 
+def _is_mac(name: str, report: Report) -> bool:
+    return name in report["cluster"]["nodes"] and report["cluster"]["nodes"][name]["provider"] == "mac"
+
+
 def began(first: Report) -> float:
     """Return when the wait began."""
     return epoch_seconds(first["run"]["finished"]) or 0.0
@@ -87,6 +91,8 @@ def final_report(first: Report, later: t.Sequence[Report], check: Report, waits:
     """Return the report of the whole request. `check` is the diagnosis after the wait."""
     runs, whole = [first, *own_runs(first, later)], progress(first, later)
     for name in whole["nodes"]:
+        if _is_mac(name, first):
+            continue
         vitals = check["after"]["nodes"][name].get("vitals") if name in check["after"]["nodes"] else None
         has_commit = vitals is not None and whole.get("commit", "").startswith(vitals["revision"] or "?")
         if "commit" in whole and name not in whole["remaining"] and not has_commit:

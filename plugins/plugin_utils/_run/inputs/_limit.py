@@ -14,6 +14,7 @@ from ansible.inventory.manager import split_host_pattern
 
 from ..._base import _text
 from ..._base._name_matching import HOST_NAMES, NameMatcher
+from ..._base._settings import MAC_TASKS
 from ..._findings import _catalogue
 
 # The hosts of each group of the inventory.
@@ -53,6 +54,13 @@ def errors(limit: str, groups: Groups, is_task: bool) -> list[str]:
         elif is_task:
             messages.append(f"-l {word} matches no node and no provider. Correct or remove it.")
     return messages
+
+
+def is_task_on_macs(playbooks: t.Sequence[str | None], selected: t.Iterable[str], groups: Groups) -> bool:
+    """Return whether a task that can change a Mac is limited to Macs. A second playbook would rely on that limit."""
+    members = set(selected).difference(groups.get("p2p_excluded", ()))
+    is_task = len(playbooks) == 1 and playbooks[0] in MAC_TASKS
+    return is_task and members.isdisjoint(groups.get("p2p", ())) and not members.isdisjoint(groups.get("mac", ()))
 
 
 def why_no_node(limit: str, excluded: t.Mapping[str, object]) -> str:

@@ -5,25 +5,19 @@
 
 from __future__ import annotations
 
-import contextlib
-import fnmatch
 import os
-import plistlib
 import queue
 import sys
 import threading
 import time
 import typing as t
-from xml.parsers.expat import ExpatError
 
 from ....module_utils._node import command
 from ....module_utils._observation.orchestrator_log import LOG_BYTES, USUAL_LOGS
 from ....module_utils._starts import invocation
-from ..._base import _regular_file
 from ..._diagnosis._leader_log import UNKNOWN_NODE, LocalLog
+from . import _local_agents
 
-# RingRift's installers for macOS write these files.
-AGENTS_FOLDER, AGENTS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
 # A file that was last written this many seconds before another one belongs to an earlier process.
 STALE_SECONDS = 600.0
 # A log may be on a mount that hangs.
@@ -33,13 +27,11 @@ READ_TIMEOUT = 5.0
 def read(home: str) -> dict[str, LocalLog]:
     """Return the log of each node that one of this user's launchd agents starts."""
     paths: dict[str, list[str]] = {}
-    agents, error = _read_agents(os.path.join(home, AGENTS_FOLDER))
+    agents, error = _local_agents.read(home)
     for agent in agents:
-        # launchd starts nothing from a malformed file either.
-        with contextlib.suppress(ValueError, ExpatError, LookupError, TypeError, AttributeError):
-            node, outputs = _parse_agent(agent)
-            if node:
-                paths.setdefault(node, []).extend(outputs)
+        if agent.node:
+            outputs = (agent.output, os.path.join(agent.folder, USUAL_LOGS[0]), agent.errors)
+            paths.setdefault(agent.node, []).extend(filter(None, outputs))
     logs = {
         node: _read_in_time(list(dict.fromkeys(outputs)))._replace(is_running=_is_running(node))
         for node, outputs in paths.items()
@@ -58,33 +50,6 @@ def _is_running(node: str) -> bool | None:
             return True
     # Only a Mac runs launchd agents. Elsewhere, they may have been copied with a home directory.
     return False if listing.output and sys.platform == "darwin" else None
-
-
-def _read_agents(folder: str) -> tuple[list[bytes], str | None]:
-    """Return the content of each readable agent, and why another one could not be read."""
-    agents, error = [], None
-    try:
-        names = fnmatch.filter(os.listdir(folder), AGENTS) if os.path.isdir(folder) else []
-    except OSError as exc:
-        return [], f"cannot look for its agent in {folder}: {exc.strerror}"
-    for path in sorted(os.path.join(folder, name) for name in names):
-        try:
-            agents.append(_regular_file.read(path))
-        except FileNotFoundError:
-            continue
-        except OSError as exc:
-            error = f"cannot read {path}, which may name its log: {exc.strerror}"
-    return agents, error
-
-
-def _parse_agent(content: bytes) -> tuple[str | None, list[str]]:
-    """Return the node's name, and the paths to which it may log."""
-    agent = plistlib.loads(content)
-    # One argument may be a whole command line for a shell.
-    words = [word.strip("'\"") for argument in agent["ProgramArguments"] for word in argument.split()]
-    node = invocation.parse_options(words)["node_id"] or agent.get("EnvironmentVariables", {}).get("RINGRIFT_NODE_ID")
-    outputs = (agent.get("StandardOutPath"), USUAL_LOGS[0], agent.get("StandardErrorPath"))
-    return node, [os.path.join(agent.get("WorkingDirectory", "/"), path) for path in outputs if path]
 
 
 def _read_in_time(paths: t.Sequence[str]) -> LocalLog:

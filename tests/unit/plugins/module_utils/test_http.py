@@ -188,7 +188,7 @@ def test_an_orchestrator_of_the_first_release_gets_the_token_of_its_machine(serv
     (tmp_path / "token").write_text("another\n")
     assert _http.sample_node([server.address], 60)["status"] is None
     # Another machine gets none.
-    monkeypatch.setattr(_http, "_is_own", lambda _address: False)
+    monkeypatch.setattr(_http, "is_own", lambda _address: False)
     server.asked.clear()
     _http.sample_node([server.address], 60)
     assert not any("Authorization" in headers for _command, _path, headers, _body in server.asked)
@@ -225,7 +225,7 @@ def test_the_token_of_a_file(tmp_path):
 @pytest.mark.skipif(os.geteuid() != 0, reason="it needs a network namespace")
 def test_the_token_goes_to_an_own_address_but_not_to_a_neighbour():
     program = f"""from {_http.__package__} import http
-print(http._is_own("198.51.100.1:8770"), http._is_own("198.51.100.2:8770"), http._is_own("203.0.113.1:8770"))"""
+print(http.is_own("198.51.100.1:8770"), http.is_own("198.51.100.2:8770"), http.is_own("203.0.113.1:8770"))"""
     setup = "ip link set lo up; ip address add 198.51.100.1/32 dev lo; sysctl -qw net.ipv4.ip_nonlocal_bind=1"
     command = ["unshare", "--net", "sh", "-c", f'{setup}; exec "$0" -c "$1"', sys.executable, program]
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}

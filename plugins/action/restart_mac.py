@@ -1,0 +1,62 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restart the Mac that is the controller. Documented in the module of the same name."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import os
+
+from ansible.errors import AnsibleActionFail
+
+from ..module_utils._node import hosts_digest
+from ..plugin_utils._base import _regular_file
+from ..plugin_utils._base._module_action import ActionResult, Variables
+from ..plugin_utils._base._template_safety import as_data
+from ..plugin_utils._report._run_types import MacPlan
+from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.evaluate import _mac_plan
+from ..plugin_utils._run.execute import _mac_restart
+from ..plugin_utils._run.inputs import _inputs, _task_context
+
+
+class ActionModule(_task_context.RunAction):
+    """Carries out the plan for the Mac whose turn it is."""
+
+    def compute_result(self, task_vars: Variables) -> ActionResult:
+        self.validate_argument_spec({})
+        state = RunState.load(task_vars)
+        mac, settings = state.mac_turn["plan"], state.setup["settings"]
+        if self._task.check_mode:
+            return {"changed": True, "done": as_data(_mac_plan.steps(mac))}
+        if not state.leases.get("held"):
+            raise AnsibleActionFail("This run holds no lease, so it does not restart the Mac.")
+        has_new_code = mac["commit"] is not None
+        order: _mac_restart.Order = {
+            "name": state.mac_turn["name"],
+            "plan": mac,
+            "hosts_content": _hosts_content(state, mac),
+            "policy": settings["p2p_busy"],
+            "run_id": state.setup["run"]["id"],
+            "lock": f"{os.path.expanduser(settings['p2p_lease_path'])}.mac",
+            "timeout": settings["p2p_timeout"],
+            "stable_for": max(settings["p2p_stable_for"], settings["p2p_soak"] if has_new_code else 0.0),
+        }
+        return dict(as_data(_mac_restart.run_detached(order)))
+
+
+def _hosts_content(state: RunState, mac: MacPlan) -> str:
+    """Return the cluster's hosts file, with the leader that the Mac is to have."""
+    source = mac["hosts_source"]
+    try:
+        content = base64.b64decode(state.voters_hosts_file) if source["node"] else _regular_file.read(source["path"])
+        if hashlib.sha256(content).hexdigest() != source["digest"]:
+            where = f" on {source['node']}" if source["node"] else ""
+            raise AnsibleActionFail(f"{source['path']}{where} could not be read, or has changed since the check")
+        if mac["leader"] and hosts_digest.preferred_leader(content.decode()) != mac["leader"]:
+            content = _inputs.set_preferred_leader(content, source["path"], mac["leader"])
+        return content.decode()
+    except (OSError, UnicodeError, _inputs.RunError) as exc:
+        raise AnsibleActionFail(str(exc)) from exc

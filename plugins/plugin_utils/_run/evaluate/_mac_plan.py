@@ -1,0 +1,359 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide what a task does on a Mac, which only a run on that Mac itself can change. Pure.
+
+Every check of a task decides anew. The first decision is the preview, the one after the nodes' work is carried out,
+and the last one shows whether the request is fulfilled.
+"""
+
+from __future__ import annotations
+
+import collections
+import shlex
+import typing as t
+
+from ....module_utils._cluster import guard
+from ....module_utils._service import busy
+from ..._base import _text
+from ..._base._command import NO_COMMAND, Command, required_step
+from ..._base._settings import Task
+from ..._diagnosis import _mac_commands
+from ..._diagnosis.leader import _unmanaged
+from ..._findings import _catalogue
+from ..._observation import _facts
+from ..._report import _job_text, _request
+from ..._report._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once
+from ..inputs import _inputs
+from ..inputs._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
+from . import _job_risks
+from ._survey import Survey
+
+# `setup` restarts the Mac for these causes, with the reason that the plan shows.
+_REPAIRS: dict[_catalogue.Cause, str] = {
+    "NO_WORK.refused": "so that it reads the hosts file again",
+    "LEADER_DOWN.exited": "so that the cluster has a leader",
+    "LEADER_DOWN.follows": "so that the cluster has a leader",
+    "LEADER_UNMANAGED.mac": "so that it no longer acts as a second leader",
+}
+_WORK_KEYS = ("role", "training_enabled", "selfplay_enabled")
+
+
+class MacRequest(t.NamedTuple):
+    """What the operator has asked for."""
+
+    task: Task
+    # The Macs in the limit, and those of them without which the request is not fulfilled on any controller.
+    selected: t.Sequence[str]
+    named: t.Container[str]
+    # The limit has no managed node, and the `p2p_leader` of such a run.
+    is_alone: bool
+    leader: str
+    # The commit that the operator has typed, if it is known.
+    typed_commit: str | None = None
+
+
+class Earlier(t.NamedTuple):
+    """What has happened in the run so far."""
+
+    plan: RunPlan
+    # The nodes that wait for jobs or for the trial of a commit.
+    waiting: t.Sequence[str]
+    # The run has given the leader a reason to read the hosts file again, and has not restarted it since.
+    changes_workers: bool
+
+
+def revision(survey: Survey) -> str:
+    """Return the branch, tag or commit that the operator has requested."""
+    return next(iter(survey.inputs.updates), DEFAULT_BRANCH)
+
+
+def commit_of_nodes(survey: Survey, run_plan: RunPlan) -> str | None:
+    """Return the commit that the nodes get in this run, or else the one that most of them run."""
+    commits = collections.Counter(filter(None, run_plan.get("commits", {}).values() or _running_commits(survey)))
+    return max(sorted(commits), key=commits.__getitem__, default=None)
+
+
+def _running_commits(survey: Survey) -> list[str | None]:
+    software = (node["orchestrator"] for node in survey.reached.values() if _facts.is_upstream(node))
+    return [item["running_revision"] or item["revision"] for item in software]
+
+
+def changes_workers(survey: Survey, run_plan: RunPlan) -> bool:
+    """Return whether the run adds a machine or corrects which work a node gets."""
+    configured = (survey.observations[name] for name in run_plan["configure"])
+    adds_machine = any(
+        not (node["written"]["generation"] or node["service"]["installed"] or node["processes"]) for node in configured
+    )
+    return adds_machine or any(key in edits for edits in run_plan["edits"].values() for key in _WORK_KEYS)
+
+
+def plan(
+    request: MacRequest,
+    states: t.Mapping[str, LocalMac | MacObstacle],
+    survey: Survey,
+    run_plan: RunPlan,
+    earlier: Earlier | None = None,
+) -> dict[str, MacPlan]:
+    """Return the plan for each Mac in `states`, which has why a Mac could not be observed in place of its state."""
+    plans = {}
+    for name, state in states.items():
+        decision = _Decision(name, request, survey, run_plan, earlier)
+        mac = decision.for_mac(state) if isinstance(state, LocalMac) else decision.blocked(state)
+        if mac:
+            plans[name] = mac
+    return plans
+
+
+def elsewhere(name: str, reason: str) -> MacObstacle:
+    """Return the obstacle for a Mac that is not the controller."""
+    advice = f"Run this in a terminal on {name}. For a Mac without the collection, see docs/outages.md"
+    return obstacle(f"only a run on {name} itself can change it, and this machine is another one: {reason}", advice)
+
+
+def obstacle(detail: str, advice: str = "", command: Command = NO_COMMAND) -> MacObstacle:
+    """Return an obstacle. Without a command, the advice is about the run's own request."""
+    step = required_step(advice or "Resolve the reason above, then run this again", command)
+    return {"reason": "skipped", "detail": detail, "step": step if command else step[:1]}
+
+
+def job_obstacle(name: str, jobs: t.Iterable[busy.HarmedWork], policy: busy.BusyPolicy) -> MacObstacle | None:
+    """Return the obstacle if a restart would kill jobs that the operator has not given up."""
+    delaying = [job for job in jobs if busy.delays(job, policy)]
+    advice = f"To give up the jobs on {name}, add -e p2p_busy=restart. Otherwise, run this when they have finished"
+    return obstacle(f"a restart would kill its jobs ({_job_risks.describe(delaying)})", advice) if delaying else None
+
+
+def checkout_obstacle(name: str, checkout: Checkout, commit: str) -> MacObstacle | None:
+    """Return why a fast-forward can't bring the checkout to `commit`, or must not be tried."""
+    git, short = f"git -C {shlex.quote(checkout.folder)}", _request.short(commit)
+    if checkout.position == "same":
+        return None
+    where = f"its checkout is on {_request.short(checkout.head)}, not on the nodes' {short}"
+    if checkout.position in ("ahead", "diverged"):
+        advice = (
+            f"To give the nodes its commits, push them and run `{_catalogue.UPDATE_ALL}`. To give {name} the nodes' "
+            f"code instead, run this, which keeps your branch, and then `{_mac_commands.update(name)}`"
+        )
+        command = Command(f"{git} switch --detach {short}", "changes")
+        return obstacle(f"{where}, and has commits that they lack", advice, command)
+    if checkout.branch != checkout.requested_branch:
+        current = f"the branch {checkout.branch}" if checkout.branch else "no branch"
+        advice = f"Switch the branch when your work allows it, and then run `{_mac_commands.update(name)}`"
+        command = Command(f"{git} switch {shlex.quote(checkout.requested_branch)}", "changes")
+        return obstacle(f"{where}, and on {current} instead of {checkout.requested_branch}", advice, command)
+    if checkout.has_edits:
+        advice = f"Stash or discard these edits, and then run `{_mac_commands.update(name)}`"
+        return obstacle(f"{where}, and has uncommitted edits", advice, Command(f"{git} status", "reads"))
+    return None
+
+
+class _Decision:
+    """The decision about one Mac."""
+
+    def __init__(
+        self, name: str, request: MacRequest, survey: Survey, run_plan: RunPlan, earlier: Earlier | None
+    ) -> None:
+        self.name, self.request, self.survey, self.run_plan, self.earlier = name, request, survey, run_plan, earlier
+        self.source, preferred = _clusters_hosts_file(survey)
+        self.leader = (request.leader or preferred) if survey.runs_upstream else None
+        self.others_lead = sorted(survey.leaders - {name})
+        if earlier is None:
+            # The nodes' own repairs come first.
+            repaired = {node for node, work in run_plan["nodes"].items() if work["reset_leader"]}
+            successor = set(filter(None, [run_plan["successor"]]))
+            self.others_lead = sorted((survey.leaders - repaired | successor) - {name})
+        self.commit = (
+            commit_of_nodes(survey, earlier.plan if earlier else run_plan) if request.task == "update" else None
+        )
+        # The operator has to finish the change of leader on this node.
+        self.hands_over = self._counterpart()
+
+    def _counterpart(self) -> str | None:
+        """Return the node that still has to step down or take over after the Mac has got its role."""
+        if self.leader == self.name:
+            return next(iter(self.others_lead), None) if self.request.leader or not self._leads() else None
+        is_needed = self.leader not in self.others_lead and (self.request.leader or self._leads())
+        return self.leader if is_needed else None
+
+    def _leads(self) -> bool:
+        return self.name in self.survey.leaders
+
+    def _plan(self, reason: str, mac: LocalMac | None, found: MacObstacle | None) -> MacPlan:
+        return {
+            "reason": reason,
+            "obstacle": found,
+            "pid": mac.pid if mac else None,
+            "port": self.survey.cluster["hosts"][self.name]["port"],
+            "endpoints": _inputs.endpoints([self.name], self.survey.cluster),
+            "leader": self.leader,
+            "led": self._leads(),
+            "hands_over": self.hands_over,
+            "commit": self.commit,
+            "revision": revision(self.survey),
+            "head": mac.checkout.head if mac and mac.checkout else None,
+            "hosts_source": self.source,
+        }
+
+    def blocked(self, found: MacObstacle) -> MacPlan:
+        """Return the plan for a Mac that could not be observed."""
+        return self._plan("", None, found)
+
+    def for_mac(self, mac: LocalMac) -> MacPlan | None:
+        """Return the plan for the Mac that is the controller, or None if the request is not about it."""
+        is_unused = mac.pid is None and self.leader != self.name and self.name not in self.request.named
+        if is_unused and self.request.task != "restart":
+            return None
+        reason = self._reason(mac)
+        if not reason and self.request.task == "setup" and not (self.earlier and self.earlier.plan.get("macs")):
+            return None
+        return self._plan(reason, mac, self._obstacle(mac) if reason else None)
+
+    def _reason(self, mac: LocalMac) -> str:
+        """Return why the Mac has to restart, or an empty string."""
+        if self.request.task == "restart":
+            first = self.earlier.plan.get("macs", {}).get(self.name) if self.earlier else None
+            return "" if first and mac.pid not in (None, first["pid"]) else "as requested"
+        if self.request.task == "update":
+            has_commit = mac.checkout is not None and mac.checkout.position == "same"
+            return "" if has_commit and mac.runs_checkout else "so that it runs the nodes' code"
+        if mac.pid is None and self.leader == self.name:
+            return _REPAIRS["LEADER_DOWN.exited"]
+        for finding in self.run_plan["before"]["findings"]:
+            if finding["cause_name"] in _REPAIRS and finding.get("first") == _mac_commands.restart(self.name):
+                return next(text for cause, text in _REPAIRS.items() if cause == finding["cause_name"])
+        # Without an earlier check, no finding knows what the leader has read.
+        is_outdated = (
+            self.earlier.changes_workers and (mac.has_newer_hosts_file or bool(self.earlier.plan["edits"]))
+            if self.earlier
+            else self.run_plan["changes_workers"]
+        )
+        return _REPAIRS["NO_WORK.refused"] if is_outdated and self._leads() else ""
+
+    def _obstacle(self, mac: LocalMac) -> MacObstacle | None:
+        survey, name = self.survey, self.name
+        if name in survey.in_maintenance or survey.cluster["hosts"][name]["maintenance"]:
+            return {**obstacle("it is in maintenance", f"End the maintenance of {name} first"), "reason": "maintenance"}
+        if not survey.reached:
+            return obstacle("no node could be checked, so its role in the cluster is unknown")
+        if mac.strays:
+            pids = ", ".join(map(str, mac.strays))
+            return obstacle(f"an orchestrator that its agent has not started runs there (PID {pids}). Stop that one")
+        return (
+            self._code_obstacle(mac)
+            or self._role_obstacle()
+            or (self._voter_obstacle() if mac.pid else None)
+            or job_obstacle(name, mac.jobs, survey.settings["p2p_busy"])
+        )
+
+    def _code_obstacle(self, mac: LocalMac) -> MacObstacle | None:
+        if self.request.task != "update":
+            return None
+        if not (self.commit and mac.checkout):
+            return obstacle("the nodes' commit is unknown")
+        update = _request.Request("update").with_options(orchestrator_revision=self.request.typed_commit).command
+        if self.request.is_alone and self.request.typed_commit not in (None, self.commit):
+            return obstacle("it only gets the commit that the nodes run", "Update the nodes first", update)
+        waiting = self.earlier.waiting if self.earlier else _expected_to_wait(self.run_plan)
+        if waiting:
+            return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": []}
+        is_tried = self.commit in _running_commits(self.survey) or not self.earlier and self.run_plan["waves"]
+        if not is_tried:
+            return {**obstacle("no node runs the commit yet"), "step": []}
+        return checkout_obstacle(self.name, mac.checkout, self.commit)
+
+    def _role_obstacle(self) -> MacObstacle | None:
+        """Return why the Mac's role would add a leader to another one, or leave none."""
+        name, leader, survey = self.name, self.leader, self.survey
+        if survey.older_file and self.source["node"] is None:
+            return obstacle("the nodes have a newer hosts file (HOSTS_FILE_OLDER), so its role is unknown")
+        if not (self.hands_over and leader):
+            return None
+        if leader != name and not (leader in survey.changeable and _facts.is_upstream(survey.changeable[leader])):
+            return obstacle(f"it would stop leading, but no run can make {leader} take over. Choose another leader")
+        if self.request.leader:
+            return None
+        effect = f"it would lead beside {self.hands_over}" if leader == name else "the cluster would have no leader"
+        advice = f"To make {leader} the leader, begin with this"
+        return obstacle(f"the hosts file prefers {leader}, so {effect}", advice, _mac_commands.set_leader(name, leader))
+
+    def _voter_obstacle(self) -> MacObstacle | None:
+        voters, alive = self.survey.voters, self.run_plan["before"]["state"]["quorum"]["alive_ids"]
+        started = () if self.earlier else self.run_plan["before"]["work"]["down"]
+        needed = self.run_plan["voters_needed"]
+        if self.name not in voters or guard.has_enough_voters(self.name, [*alive, *started], [voters], needed):
+            return None
+        return obstacle("it is a voter, and too few other voters are up")
+
+
+def _expected_to_wait(run_plan: RunPlan) -> list[str]:
+    return [*skipped_at_once(run_plan), *run_plan.get("trial", {}).get("held", ())]
+
+
+def _clusters_hosts_file(survey: Survey) -> tuple[HostsSource, str | None]:
+    """Return where the cluster's hosts file is, and its preferred leader. The voters may have a newer one."""
+    copies = {name: node["hosts_file"] for name, node in survey.observations.items() if node["hosts_file"]["exists"]}
+    digest, modified = survey.inputs.saved or ("", 0.0)
+    node, preferred = None, survey.cluster["preferred_leader"]
+    newer = [name for name in survey.voters if name in copies and copies[name]["sha256"] != digest]
+    if survey.older_file and newer:
+        node = max(newer, key=lambda name: copies[name]["modified"] or 0.0)
+        digest, preferred = str(copies[node]["sha256"]), copies[node]["preferred_leader"]
+    # With the date of the equal copies, gossip neither spreads the Mac's file nor replaces it.
+    dates = [copy["modified"] or 0.0 for copy in copies.values() if copy["sha256"] == digest]
+    path = copies[node]["path"] if node else survey.cluster["source"]
+    return {"node": node, "path": str(path), "digest": digest, "modified": max([modified, *dates])}, preferred
+
+
+def due(run_plan: RunPlan) -> str | None:
+    """Return the Mac that the run restarts."""
+    return next((name for name, mac in run_plan.get("macs", {}).items() if mac["reason"] and not mac["obstacle"]), None)
+
+
+def with_macs(run_plan: RunPlan, macs: dict[str, MacPlan], request: MacRequest, survey: Survey) -> RunPlan:
+    """Add the Macs to the run plan, with the results that a restart of the leader puts at risk."""
+    run_plan = {**run_plan, "macs": macs}
+    if name := due(run_plan):
+        mac = macs[name]
+        if mac["led"] or mac["hands_over"]:
+            run_plan = _job_risks.with_leader_restart(run_plan, survey, changes_leader=bool(mac["hands_over"]))
+        return run_plan
+    obstacles = {name: mac["obstacle"] for name, mac in macs.items() if mac["obstacle"]}
+    if not (request.is_alone and obstacles) or survey.inputs.final:
+        return run_plan
+    refusals = [f"{name} is not restarted: {found['detail']}." for name, found in obstacles.items()]
+    return {**run_plan, "refusals": refusals, "required_step": next(iter(obstacles.values()))["step"]}
+
+
+def steps(mac: MacPlan) -> list[str]:
+    """Return what the run would do, in the words of a report."""
+    role = "" if mac["leader"] is None else f", with {mac['leader']} as the leader"
+    moves = mac["commit"] and mac["head"] and mac["head"] != mac["commit"]
+    code = [f"fast-forwarded its checkout from {str(mac['head'])[:7]} to {str(mac['commit'])[:7]}"] if moves else []
+    return [*code, f"{'restarted' if mac['pid'] else 'started'} the orchestrator{role}"]
+
+
+def lines(run_plan: RunPlan) -> list[str]:
+    """Return the plan's lines about the Macs."""
+    texts = []
+    for name, mac in run_plan.get("macs", {}).items() if not run_plan.get("refusals") else ():
+        if mac["obstacle"]:
+            texts.append(f"skipped  {name}: {_text.one_line(mac['obstacle']['detail'])}")
+        elif mac["reason"]:
+            role = {name: " as the leader", None: ""}.get(mac["leader"], f" as a follower of {mac['leader']}")
+            verb = "restart" if mac["pid"] else "start"
+            texts.append(f"{'last' if run_plan['act'] else 'plan':<8} {verb} {name}{role}, {mac['reason']}")
+            if mac["commit"] and mac["head"] and mac["head"] != mac["commit"]:
+                texts.append(f"code     {name}: from {_request.short(mac['head'])} to {_request.short(mac['commit'])}")
+            if mac["hosts_source"]["node"]:
+                texts.append(f"hosts    {name} gets the newer hosts file of {mac['hosts_source']['node']}")
+            if mac["hands_over"]:
+                texts.append(f"then     `{finish_handover(mac)}` finishes the change of leader")
+            if not run_plan["act"]:
+                texts += _job_text.lines({}, 0.0, run_plan["at_risk"])
+    return texts
+
+
+def finish_handover(mac: MacPlan) -> Command:
+    """Return the command that gives the managed nodes their part in a change of leader."""
+    return _unmanaged.failover_command(mac["leader"])

@@ -1,0 +1,79 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Move the Mac's checkout, which is the operator's working copy, and test its code. Failures raise OSError."""
+
+from __future__ import annotations
+
+import os
+
+from ....module_utils._node import command, secrets
+from ..inputs import _local_mac
+from ..inputs._local_agents import Agent
+from ..inputs._local_mac import Checkout, git
+
+IMPORT_TIMEOUT = 180.0
+# The PATH that launchd gives an agent.
+LAUNCHD_PATH = "/usr/bin:/bin:/usr/sbin:/sbin"
+# A script without the guard `if __name__ == "__main__"` would start a server, so only its imports run.
+_IMPORT_PROGRAM = """
+import ast, os, runpy, sys
+path = sys.argv.pop()
+sys.path[0], sys.argv[0] = os.path.dirname(path), path
+with open(path, "rb") as file:
+    tree = ast.parse(file.read(), path)
+if any(isinstance(node, ast.If) and "__main__" in ast.dump(node.test) for node in tree.body):
+    runpy.run_path(path, run_name="import_check")
+else:
+    sys.path.append(os.path.dirname(sys.path[0]))
+    tree.body = [node for node in tree.body if isinstance(node, (ast.Import, ast.ImportFrom))]
+    exec(compile(tree, path, "exec"), {})
+os._exit(0)
+"""
+
+
+def fetched(folder: str, commit: str, revision: str) -> Checkout:
+    """Return the checkout, after fetching `commit` if it lacks that."""
+    checkout = _local_mac.read_checkout(folder, commit, revision)
+    if checkout.position != "unknown":
+        return checkout
+    git(folder, "fetch", "--quiet")
+    checkout = _local_mac.read_checkout(folder, commit, revision)
+    if checkout.position == "unknown":
+        raise OSError(f"the remote of {folder} does not have the commit {commit[:7]}")
+    return checkout
+
+
+def fast_forward(folder: str, commit: str) -> None:
+    """Move the branch to `commit`. Git refuses if that would overwrite a file, even an ignored one."""
+    git(folder, "merge", "--quiet", "--ff-only", "--no-overwrite-ignore", "--no-autostash", commit)
+
+
+def undo_fast_forward(before: Checkout, commit: str) -> None:
+    """Move the branch back, unless the operator has committed or switched since. His edits are kept."""
+    now = _local_mac.read_checkout(before.folder, commit, before.requested_branch)
+    if (now.head, now.branch) != (commit, before.branch):
+        raise OSError(f"{before.folder} has changed since, so it was not moved back to {before.head[:7]}")
+    git(before.folder, "reset", "--quiet", "--keep", before.head)
+
+
+def check_imports(agent: Agent) -> None:
+    """Import the orchestrator with the agent's interpreter and variables, without starting it."""
+    if agent.program is None:
+        raise OSError(f"{agent.service.path} does not name the interpreter, so the code can't be tested")
+    interpreter, script = agent.program
+    environment = {"PATH": LAUNCHD_PATH, "HOME": os.path.expanduser("~"), **agent.environment}
+    result = command.run([interpreter, "-B", "-c", _IMPORT_PROGRAM, script], IMPORT_TIMEOUT, agent.folder, environment)
+    if result.status:
+        error = last_error(agent, result.errors or result.output) or f"it exited with {result.status}"
+        raise OSError(f"its code does not import with {interpreter}: {error}")
+
+
+def last_error(agent: Agent, output: str) -> str:
+    """Return the exception at the end of a program's output with its place, or else the last line. Masks secrets."""
+    _before, found, traceback = output.rpartition('  File "')
+    lines = (traceback if found else output).strip().splitlines()
+    exception = next((line for line in lines[1:] if not line.startswith(" ")), None) if found else None
+    text = f'{exception} ("{lines[0]})' if exception else "".join(lines[-1:])
+    masked: str = secrets.scrub(secrets.mask_text(text), secrets.find_secret_values(agent.environment, agent.words))
+    return masked[:400]

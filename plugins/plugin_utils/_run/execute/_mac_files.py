@@ -1,0 +1,81 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Give the Mac's agents and its hosts file the Mac's role, with backups. Failures raise OSError."""
+
+from __future__ import annotations
+
+import os
+import plistlib
+import shutil
+import typing as t
+
+from ....module_utils._node import files, hosts_digest
+from ....module_utils._starts.environment_files import is_true
+from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from ..._base import _regular_file
+from ..inputs._local_agents import Agent
+
+
+class Edit(t.NamedTuple):
+    """The new content of a file."""
+
+    path: str
+    content: bytes
+    description: str
+    modified: float | None = None
+
+
+def role_edit(agent: Agent, leads: bool) -> Edit | None:
+    """Return the edit without which the agent's variable would contradict the role."""
+    current = agent.environment.get(COORDINATOR_VARIABLE)
+    # Without the variable, the hosts file makes the Mac lead. An empty value overrides RingRift's own `.env` files, and
+    # still lets the Mac's role in the hosts file keep heavy work off it.
+    if (current is None or is_true(current)) if leads else (current is not None and not is_true(current)):
+        return None
+    plist, value = plistlib.loads(agent.content), "true" if leads else ""
+    plist.setdefault("EnvironmentVariables", {})[COORDINATOR_VARIABLE] = value
+    kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
+    description = f"{'set' if leads else 'cleared'} {COORDINATOR_VARIABLE} in {os.path.basename(agent.service.path)}"
+    return Edit(os.path.realpath(agent.service.path), plistlib.dumps(plist, fmt=kind, sort_keys=False), description)
+
+
+def hosts_edit(path: str, content: str, modified: float) -> Edit | None:
+    """Return the edit that gives the Mac the cluster's hosts file. A newer file with the same leader stays."""
+    own = _regular_file.read(path).decode("utf-8", "replace") if os.path.exists(path) else None
+    if own == content:
+        return None
+    if own is not None and os.path.getmtime(path) > modified:
+        if hosts_digest.preferred_leader(own) == hosts_digest.preferred_leader(content):
+            return None
+        raise OSError(f"{path} is newer than the cluster's hosts file, and prefers another leader. Make them agree")
+    return Edit(path, content.encode(), f"gave {path} the cluster's hosts file", modified)
+
+
+def apply(edit: Edit, run_id: str) -> None:
+    """Back up the file, and replace it."""
+    if os.path.exists(edit.path):
+        shutil.copy2(edit.path, _backup(edit, run_id))
+    _write(edit.path, edit.content, edit.modified)
+
+
+def revert(edit: Edit, run_id: str) -> None:
+    """Restore the backup with its date, because gossip spreads the newest hosts file."""
+    backup = _backup(edit, run_id)
+    if os.path.exists(backup):
+        _write(edit.path, _regular_file.read(backup), os.path.getmtime(backup))
+
+
+def _backup(edit: Edit, run_id: str) -> str:
+    return f"{edit.path}.{run_id}~"
+
+
+def _write(path: str, content: bytes, modified: float | None) -> None:
+    if modified is None:
+        files.write(path, content)
+        return
+    # The file must never have a new date, not even for a moment.
+    temporary = os.path.join(os.path.dirname(path), files.random_hidden_name(os.path.basename(path)))
+    files.write(temporary, content, os.stat(path).st_mode & 0o777 if os.path.exists(path) else None)
+    os.utime(temporary, (modified, modified))
+    os.replace(temporary, path)

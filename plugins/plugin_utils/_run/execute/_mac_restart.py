@@ -1,0 +1,286 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restart the orchestrator of the Mac that is the controller.
+
+The restart is a process in a session of its own. Once it has begun, it finishes or undoes its work even if the run is
+interrupted or killed, so the agent never stays unloaded.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import time
+import typing as t
+
+from ....module_utils._cluster import http
+from ....module_utils._cluster.view import Json
+from ....module_utils._node import files
+from ....module_utils._service.busy import BusyPolicy
+from ....module_utils._starts import invocation, tokens
+from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from ..._base import _launchd
+from ..._report._run_types import MacPlan
+from .._types import MacResult
+from ..evaluate import _mac_plan
+from ..inputs import _local_agents, _local_mac, _local_processes
+from ..inputs._local_agents import Agent
+from . import _mac_code, _mac_files
+
+POLL_SECONDS = 0.5
+LOG_BYTES = 64 * 1024
+
+
+class Order(t.TypedDict):
+    """All that the restart needs to know."""
+
+    name: str
+    plan: MacPlan
+    hosts_content: str
+    policy: BusyPolicy
+    run_id: str
+    lock: str
+    # The new process has `timeout` seconds to respond in its role, and then has to stay up for `stable_for` seconds.
+    timeout: float
+    stable_for: float
+
+
+def run_detached(order: Order) -> MacResult:
+    """Carry out the order in a process of its own, and wait for its result."""
+    # Its command line must not look like a training's, which RingRift kills at its start once it is an orphan.
+    process = subprocess.Popen(  # pylint: disable=consider-using-with
+        [sys.executable, "-B", "-m", "plugins.plugin_utils._run.execute._mac_restart"],
+        cwd=pathlib.Path(__file__).resolve().parents[4],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+        start_new_session=True,
+    )
+    output, errors = process.communicate(json.dumps(order))
+    if process.returncode:
+        reason = "".join(errors.strip().splitlines()[-1:])
+        return {"changed": True, "done": [], "failed": True, "msg": f"the restart has ended unexpectedly: {reason}"}
+    return t.cast(MacResult, json.loads(output))
+
+
+def run(order: Order) -> MacResult:
+    """Carry out the order."""
+    done: list[str] = []
+    try:
+        os.makedirs(os.path.dirname(order["lock"]) or ".", exist_ok=True)
+        with files.locked(order["lock"]):
+            return _Restart(order, done).run()
+    except BlockingIOError:
+        obstacle = _mac_plan.obstacle("an interrupted run is still restarting it", "Run this again in a few minutes")
+        return {"changed": False, "done": [], "obstacle": obstacle}
+    except (OSError, _local_mac.Elsewhere) as exc:
+        return {"changed": bool(done), "done": done, "failed": True, "msg": str(exc)}
+
+
+class _Restart:
+    """One restart, with what it has changed so far."""
+
+    def __init__(self, order: Order, done: list[str]) -> None:
+        self.order, self.plan, self.name, self.done = order, order["plan"], order["name"], done
+        self.agent = _local_mac.agent_of(self.name)
+        self.watchdogs = _local_agents.read(os.path.expanduser("~"), _local_agents.WATCHDOG)[0]
+        # The checkout before this run's fast-forward, and the files that it has replaced.
+        self.moved: _local_mac.Checkout | None = None
+        self.edits: list[_mac_files.Edit] = []
+        self.has_stopped = False
+
+    def run(self) -> MacResult:
+        """Restart the Mac, unless something is in the way. Raises OSError after undoing what may have caused it."""
+        folder, commit = self.agent.service_folder, self.plan["commit"]
+        checkout = _mac_code.fetched(folder, commit, self.plan["revision"]) if commit else None
+        obstacle = _mac_plan.checkout_obstacle(self.name, checkout, commit) if checkout and commit else None
+        if obstacle:
+            return {"changed": False, "done": [], "obstacle": obstacle}
+        edits, was_running = self._planned_edits(), self._pid() is not None
+        try:
+            if checkout and commit and checkout.position == "behind":
+                _mac_code.fast_forward(folder, commit)
+                self.moved = checkout
+            if self.moved or (was_running and self.agent.program):
+                _mac_code.check_imports(self.agent)
+            jobs = _local_processes.jobs(self._pid(), _local_processes.listing())
+            if obstacle := _mac_plan.job_obstacle(self.name, jobs, self.order["policy"]):
+                self._undo()
+                return {"changed": False, "done": [], "obstacle": obstacle}
+            for edit in edits:
+                _mac_files.apply(edit, self.order["run_id"])
+                self.edits.append(edit)
+            self._start(self.order["stable_for"], checks_role=True)
+        except OSError as exc:
+            raise OSError(f"{str(exc).rstrip('.')}. {self._recover()}") from exc
+        head = checkout.head if checkout else None
+        self.done += [edit.description for edit in edits]
+        self.done += _mac_plan.steps({**self.plan, "head": head, "pid": self.plan["pid"] if was_running else None})
+        return {"changed": True, "done": self.done}
+
+    def _planned_edits(self) -> list[_mac_files.Edit]:
+        path, modified = _local_mac.hosts_file_of(self.agent), self.plan["hosts_source"]["modified"]
+        edits = [_mac_files.hosts_edit(path, self.order["hosts_content"], modified)]
+        if self.plan["leader"]:
+            edits += [_mac_files.role_edit(agent, self._leads()) for agent in (self.agent, *self.watchdogs)]
+        return list(filter(None, edits))
+
+    def _leads(self) -> bool:
+        return self.plan["leader"] == self.name
+
+    def _pid(self) -> int | None:
+        status = self.agent.service.status()
+        return status.pid if status else None
+
+    # --- launchd ---
+
+    def _start(self, stable_for: float, checks_role: bool) -> None:
+        """Replace the process, and wait until the new one has stayed up."""
+        logs = {path: _size(path) for path in (self.agent.errors, self.agent.output) if path}
+        former, began = self._pid(), time.monotonic()
+        # A watchdog that is reloaded first starts no orchestrator in the former role.
+        for watchdog in self.watchdogs:
+            if self._is_edited(watchdog) and watchdog.service.status():
+                _reload(watchdog.service)
+        status = self.agent.service.status()
+        self.has_stopped = True
+        if status is None or self._is_edited(self.agent) or _is_outdated(self.agent, status):
+            _reload(self.agent.service)
+        else:
+            self.agent.service.restart()
+        try:
+            self._await_process(former, began, stable_for, checks_role)
+        except OSError as exc:
+            errors = (_mac_code.last_error(self.agent, _read_from(path, start)) for path, start in logs.items())
+            error = next(filter(None, errors), None)
+            raise OSError(f"{exc}. Its log ends with: {error}" if error else str(exc)) from exc
+
+    def _is_edited(self, agent: Agent) -> bool:
+        return any(edit.path == os.path.realpath(agent.service.path) for edit in self.edits)
+
+    def _await_process(self, former: int | None, began: float, stable_for: float, checks_role: bool) -> None:
+        deadline = time.monotonic() + self.order["timeout"]
+        started, ready_at, is_reset = None, None, False
+        problem = "launchd has started no new process"
+        while True:
+            pid, now = self._pid(), time.monotonic()
+            if started is None and pid not in (None, former):
+                started, problem = pid, "its new process does not respond"
+            if started is None and pid is None and now - began > self.agent.service.exit_seconds + 15:
+                # launchd waits 10 s between two starts, and the process may exit between two queries.
+                raise OSError("its new process has exited")
+            if started is not None and pid != started:
+                raise OSError("its new process has exited")
+            if ready_at is not None and now - ready_at >= stable_for:
+                return
+            health = _local_mac.request(self.agent, self.plan["port"], "/health") if started and not ready_at else None
+            if health and _is_younger(health, time.monotonic() - began):
+                leads = health.get("role") == "leader"
+                if not (checks_role and self.plan["leader"]) or (leads if self._leads() else is_reset and not leads):
+                    ready_at = now
+                elif self._leads():
+                    problem = "its new process does not lead"
+                else:
+                    # RingRift stores that it was forced to lead.
+                    error = self._clear_forced_leader()
+                    is_reset, problem = not error, f"its new process still leads{f' ({error})' if error else ''}"
+            if ready_at is None and now > deadline:
+                raise OSError(f"{problem} after {self.order['timeout']:g} s")
+            time.sleep(POLL_SECONDS)
+
+    def _clear_forced_leader(self) -> str | None:
+        agent = self.agent
+        path = agent.environment.get(f"{tokens.VARIABLE}_FILE")
+        token = invocation.parse_options(agent.words)["auth_token"] or agent.environment.get(tokens.VARIABLE)
+        token = token or http.read_token(path and os.path.join(agent.folder, os.path.expanduser(path)))
+        address = _local_mac.address_of(agent, self.plan["port"])
+        return http.post_json(address, "/election/reset", {}, _local_mac.REQUEST_TIMEOUT, token)[2]
+
+    # --- failures ---
+
+    def _undo(self) -> list[str]:
+        """Undo the fast-forward, and the edits that must not stay. Return a clause for each."""
+        undone = []
+        # Otherwise, the former role would make the Mac a second leader or keep it from leading.
+        if self.edits and (self.plan["hands_over"] or not self.has_stopped or self.agent.service.status() is None):
+            for edit in self.edits:
+                _mac_files.revert(edit, self.order["run_id"])
+            undone.append("its files were restored")
+        if self.moved:
+            _mac_code.undo_fast_forward(self.moved, str(self.plan["commit"]))
+            undone.append(f"its checkout is back on {self.moved.head[:7]}")
+        return undone
+
+    def _recover(self) -> str:
+        """Leave the agent loaded, with what has worked before. Return a sentence about the outcome."""
+        try:
+            clauses = self._undo()
+        except OSError as exc:
+            clauses = [str(exc)]
+        try:
+            if not self.has_stopped:
+                clauses.append("its orchestrator was not stopped")
+            elif clauses or self.agent.service.status() is None:
+                self._start(0.0, checks_role=False)
+                clauses.append("its orchestrator runs again")
+            else:
+                clauses.append("its agent is loaded")
+        except OSError as exc:
+            is_loaded = self.agent.service.status() is not None
+            state = "its agent is loaded" if is_loaded else "its agent is not loaded. Log in at the Mac's screen"
+            clauses.append(f"it did not start again ({exc}); {state}")
+        if self.has_stopped:
+            self.done.append("tried to restart the orchestrator")
+        sentence = ", and ".join(clauses)
+        return f"{sentence[0].upper()}{sentence[1:]}" if sentence.startswith("it") else sentence
+
+
+def _reload(service: _launchd.Service) -> None:
+    """Load the agent's file again. The load is tried even if the wait for its process has timed out."""
+    try:
+        if service.status():
+            service.unload()
+    finally:
+        service.load()
+    if (status := service.status()) and status.pid is None:
+        service.start()
+
+
+def _is_outdated(agent: Agent, status: _launchd.Status) -> bool:
+    """Return whether the agent's file has changed since launchd has read it."""
+    loaded = status.environment
+    names = {COORDINATOR_VARIABLE, *(name for name, value in agent.environment.items() if value.isalnum())}
+    if loaded is not None and any(loaded.get(name, "") != agent.environment.get(name, "") for name in names):
+        return True
+    process = _local_processes.family(status.pid, _local_processes.listing())[:1]
+    return bool(process) and os.path.getmtime(agent.service.path) > time.time() - process[0].seconds + 1
+
+
+def _is_younger(health: Json, seconds: float) -> bool:
+    """Return whether the response may come from a process that has started within these seconds."""
+    uptime = health.get("uptime_seconds")
+    return not isinstance(uptime, (int, float)) or uptime <= seconds + 1
+
+
+def _size(path: str) -> int:
+    return os.path.getsize(path) if os.path.isfile(path) else 0
+
+
+def _read_from(path: str, start: int) -> str:
+    """Return the end of what was written to a log after its first `start` bytes."""
+    with contextlib.suppress(OSError):
+        if _size(path) > start:
+            with open(path, "rb") as log:
+                log.seek(max(start, _size(path) - LOG_BYTES))
+                return log.read(LOG_BYTES).decode("utf-8", "replace")
+    return ""
+
+
+if __name__ == "__main__":
+    print(json.dumps(run(json.load(sys.stdin))))

@@ -1,0 +1,175 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Prove that the controller is a Mac of the hosts file, and observe its orchestrator and its checkout."""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import os
+import re
+import socket
+import time
+import typing as t
+
+from ....module_utils._cluster import http
+from ....module_utils._cluster.view import Json, as_mapping
+from ....module_utils._node import command, secrets
+from ....module_utils._node.address import join_host_port
+from ....module_utils._service.busy import HarmedWork
+from ....module_utils._starts import invocation
+from ..._base._host import Host
+from . import _local_agents, _local_processes
+from ._local_agents import Agent
+
+GIT_TIMEOUT, REQUEST_TIMEOUT = 120.0, 10.0
+DEFAULT_BRANCH = "main"
+# Where the checkout is, compared with a commit. It is `unknown` until that commit has been fetched.
+Position = t.Literal["same", "behind", "ahead", "diverged", "unknown"]
+
+
+class Elsewhere(Exception):
+    """The controller is not proven to be this Mac. The argument says why."""
+
+
+class Checkout(t.NamedTuple):
+    """The operator's working copy."""
+
+    folder: str
+    head: str
+    # It is empty if HEAD is detached.
+    branch: str
+    requested_branch: str
+    has_edits: bool
+    position: Position
+
+
+class LocalMac(t.NamedTuple):
+    """The state of the Mac that is the controller."""
+
+    pid: int | None
+    jobs: list[HarmedWork]
+    # The orchestrators of the same node that its agent has not started.
+    strays: list[int]
+    # Its process has started with the commit that is checked out. Only an update checks that.
+    runs_checkout: bool
+    # Its own hosts file has changed since its process has started.
+    has_newer_hosts_file: bool
+    checkout: Checkout | None
+
+
+def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
+    """Return the Mac's state. Its checkout is only compared if there is a `commit`. Raises Elsewhere and OSError."""
+    agent = agent_of(host["name"])
+    _require_own_address(host)
+    status, processes = agent.service.status(), _local_processes.listing()
+    own = _local_processes.family(status and status.pid, processes)
+    strays = [
+        process.pid
+        for process in processes
+        if process not in own and command.is_listed_orchestrator(process.line)
+        if invocation.parse_options(process.line.split())["node_id"] in (None, host["name"])
+    ]
+    pid, started_at = (own[0].pid, time.time() - own[0].seconds) if own else (None, None)
+    checkout = read_checkout(agent.service_folder, commit, revision) if commit else None
+    return LocalMac(
+        pid,
+        _local_processes.jobs(pid, processes),
+        strays,
+        bool(checkout and started_at and _runs_checkout(agent, host["port"], checkout, started_at)),
+        bool(started_at and _has_changed(hosts_file_of(agent), started_at)),
+        checkout,
+    )
+
+
+def _runs_checkout(agent: Agent, port: int, checkout: Checkout, started_at: float) -> bool:
+    """Return whether the process reports the checkout's commit. If it reports none, the date of the reflog decides."""
+    described = as_mapping((request(agent, port, "/status") or {}).get("self"))
+    reported = re.fullmatch(r"(?:.*@)?([0-9a-f]{7,64})", str(described.get("version")))
+    if reported:
+        return checkout.head.startswith(reported[1])
+    reflog = git(checkout.folder, "rev-parse", "--git-path", "logs/HEAD")
+    return not _has_changed(os.path.join(checkout.folder, reflog), started_at)
+
+
+def _has_changed(path: str, since: float) -> bool:
+    return os.path.exists(path) and os.path.getmtime(path) > since
+
+
+def agent_of(name: str) -> Agent:
+    """Return the agent that runs the node's orchestrator. Raises Elsewhere and OSError."""
+    agents, error = _local_agents.read(os.path.expanduser("~"))
+    matching = [agent for agent in agents if agent.node == name]
+    if not matching:
+        raise Elsewhere(error or f"no agent in ~/{_local_agents.FOLDER} runs an orchestrator with that name")
+    if len(matching) > 1:
+        # RingRift's two installers write different files.
+        loaded = [agent for agent in matching if agent.service.status()]
+        if len(loaded) != 1:
+            paths = " and ".join(agent.service.path for agent in matching)
+            raise OSError(f"{paths} both run its orchestrator. Remove the one that you don't use")
+        return loaded[0]
+    return matching[0]
+
+
+def _require_own_address(host: Host) -> None:
+    """Raise Elsewhere unless an address of the entry belongs to this machine. An agent may have been copied."""
+    names = list(dict.fromkeys(filter(None, (host["tailscale_address"], host["ssh_host"]))))
+    addresses: list[str] = []
+    for name in names:
+        with contextlib.suppress(OSError, UnicodeError):
+            addresses += [str(found[4][0]) for found in socket.getaddrinfo(name, None)]
+    # Every machine has a loopback address, so that only counts if the entry has no other.
+    telling = [address for address in addresses if not ipaddress.ip_address(address).is_loopback]
+    if any(http.is_own(join_host_port(address, host["port"])) for address in telling or addresses):
+        return
+    raise Elsewhere(
+        f"it has no address of that entry ({', '.join(names)}). If it is that Mac, start Tailscale or correct the entry"
+    )
+
+
+def hosts_file_of(agent: Agent) -> str:
+    """Return the hosts file that the agent's orchestrator reads."""
+    return os.path.realpath(os.path.join(agent.service_folder, "config", "distributed_hosts.yaml"))
+
+
+def address_of(agent: Agent, default_port: int) -> str:
+    """Return the address at which this machine reaches the agent's orchestrator."""
+    port = invocation.parse_options(agent.words)["port"] or default_port
+    return join_host_port(command.local_host(agent.words), port)
+
+
+def request(agent: Agent, default_port: int, path: str) -> Json | None:
+    """Return the response of the agent's orchestrator, or None if it gives none."""
+    body = http.get_json(address_of(agent, default_port), path, REQUEST_TIMEOUT)[1]
+    return body if body and body.get("node_id") == agent.node else None
+
+
+def git(folder: str, *arguments: str) -> str:
+    """Run git, and return its output. Raises OSError."""
+    # Without the optional locks, `status` does not write the index.
+    environment = {**os.environ, "GIT_TERMINAL_PROMPT": "0", "GIT_OPTIONAL_LOCKS": "0"}
+    result = command.run(["git", "-C", folder, *arguments], GIT_TIMEOUT, environment=environment)
+    if result.status:
+        raise OSError(f"`git {arguments[0]}` failed in {folder}: {secrets.mask_text(' '.join(result.errors.split()))}")
+    return result.output.strip()
+
+
+def read_checkout(folder: str, commit: str, revision: str) -> Checkout:
+    """Compare the checkout with `commit`. A `revision` that is no branch belongs to the default one. Raises OSError."""
+    head = git(folder, "rev-parse", "HEAD")
+    is_branch = git(folder, "for-each-ref", f"refs/heads/{revision}", f"refs/remotes/*/{revision}")
+    position: Position = "unknown"
+    with contextlib.suppress(OSError):
+        counts = git(folder, "rev-list", "--left-right", "--count", f"{head}...{commit}", "--")
+        is_ahead, is_behind = (count != "0" for count in counts.split())
+        position = ("diverged" if is_behind else "ahead") if is_ahead else "behind" if is_behind else "same"
+    return Checkout(
+        folder,
+        head,
+        git(folder, "branch", "--show-current"),
+        revision if is_branch else DEFAULT_BRANCH,
+        bool(git(folder, "status", "--porcelain", "--untracked-files=no")),
+        position,
+    )
