@@ -24,6 +24,11 @@ def restart(name: str) -> Command:
     return _findings.on_nodes(_catalogue.RESTART_NODE, [name])
 
 
+def start(name: str) -> Command:
+    """Return the command that starts the Mac's orchestrator, but leaves a stalled one alone."""
+    return _findings.on_nodes(_catalogue.SETUP.with_options("-l NODE"), [name])
+
+
 def set_leader(name: str, leader: str) -> Command:
     """Return the command that makes the Mac `name` follow `leader`, or lead if it is `leader` itself."""
     return restart(name).with_options(f"-e p2p_leader={shlex.quote(leader)}")

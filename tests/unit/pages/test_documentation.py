@@ -13,7 +13,6 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
 from ansible_collections.ringrift.p2p.tools.pages import make, sample_report
@@ -113,19 +112,3 @@ def test_the_causes_in_the_manual_exist():
     named["docs/reference/upgrading.md"] -= set(_catalogue.RETIRED_CAUSES)
     assert "NO_WORK.refused" in named["docs/routine.md"]
     assert set().union(*named.values()) <= set(_catalogue.CAUSES)
-
-
-def test_the_command_that_starts_the_mac_does_what_the_printed_one_does(tmp_path):
-    agents = tmp_path / "Library" / "LaunchAgents"
-    agents.mkdir(parents=True)
-    for name in ("com.ringrift.p2p.plist", "com.ringrift.resilience.plist", "com.ringrift.other.plist"):
-        (agents / name).touch()
-    (tmp_path / "launchctl").write_text('#!/bin/sh\necho "$@"\n')
-    (tmp_path / "launchctl").chmod(0o755)
-    environment = {"HOME": str(tmp_path), "PATH": f"{tmp_path}:/usr/bin:/bin"}
-    (documented,) = re.findall(r"^sh -c .*launchctl.*$", (ROOT / "docs/outages.md").read_text("utf-8"), re.MULTILINE)
-    calls = [
-        subprocess.run(["bash", "-c", command], env=environment, capture_output=True, text=True, check=True).stdout
-        for command in (documented, _mac_commands.RESTART)
-    ]
-    assert calls[0] == calls[1] != ""

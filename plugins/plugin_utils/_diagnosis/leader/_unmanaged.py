@@ -65,7 +65,8 @@ def _missing_leader(view: ClusterView) -> list[Finding]:
         finding = _findings.with_hint(finding, "worker_as_leader", standby=standby)
     if lacks_candidates:
         finding = _findings.with_hint(finding, "standby_unknown")
-    starts_mac = finding.get("first") == _mac_commands.restart(name)
+    starts_mac = finding.get("first") in (_mac_commands.restart(name), _mac_commands.start(name))
+    starts_mac = starts_mac and finding["cause_name"] != "LEADER_DOWN.follows"
     return [_findings.with_hint(finding, "mac_returns", leader=name) if starts_mac else finding]
 
 
@@ -104,7 +105,11 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
     }
     is_mac = _mac_commands.is_mac(name, view.cluster)
     if is_mac:
-        commands["LEADER_DOWN.exited"] = commands["LEADER_DOWN.silent"] = _mac_commands.restart(name)
+        # A silent leader may only be stalled, and must not be killed for that.
+        commands["LEADER_DOWN.exited"], commands["LEADER_DOWN.silent"] = (
+            _mac_commands.restart(name),
+            _mac_commands.start(name),
+        )
     elif view.is_managed(name):
         commands["LEADER_DOWN.silent"] = _findings.on_nodes(_catalogue.PING, [name])
     finding = _findings.make(cause, None, evidence, {"leader": name, "failover": failover}, first=commands.get(cause))

@@ -200,7 +200,8 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
         if not host:
             return Refusal(f"it is not in {cluster['source']}, and no node receives its heartbeats. Check the name.")
         reason = "it does not respond, and no node receives its heartbeats. Start its orchestrator, then run again."
-        if not _mac_commands.is_mac(leader, cluster):
+        # A rollback has no such command, and is repeated instead.
+        if not (_mac_commands.is_mac(leader, cluster) and obstacles.unlimited_command):
             return Refusal(reason)
         return Refusal(
             reason, f"To start {leader} as the leader, run this on it", _mac_commands.set_leader(leader, leader)

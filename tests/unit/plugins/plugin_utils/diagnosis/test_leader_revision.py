@@ -39,9 +39,7 @@ def test_after_an_update_the_leader_is_reported_with_the_command_to_run_there():
     (finding,) = find(f"main@{OLD[:9]}", NEW, NEW)
     assert (finding["node"], finding["severity"]) == (MAC, "medium") and "old code" in finding["summary"]
     assert f"main@{OLD[:9]}" in finding["evidence"][0] and NEW[:12] in finding["evidence"][0]
-    assert finding["first"].startswith("git -C ~/RingRift/ai-service fetch && ")
-    assert f"--ff-only {NEW} && (cd ~/Library/LaunchAgents " in finding["first"]
-    assert "launchctl load" in finding["first"] and finding["first"] in finding["evidence"][1]
+    assert finding["first"] == f"ansible-playbook ringrift.p2p.update -l {MAC}"
 
 
 @pytest.mark.parametrize("running, scope", [(OLD, clusters.NODES), (NEW, ["gpu1"])], ids=["preview", "one-node"])
@@ -70,7 +68,8 @@ def test_an_unknown_revision_is_only_reported_by_an_update(version, responds):
 
 def test_a_new_release_does_not_reach_the_leader_either():
     (finding,) = find(f"main@{OLD[:9]}", OLD, release="r2")
-    assert finding["cause_name"] == "REVISION_SKEW.leader_not_updated" and "pull --ff-only" in finding["first"]
+    assert finding["cause_name"] == "REVISION_SKEW.leader_not_updated"
+    assert finding["first"] == "ansible-playbook ringrift.p2p.update"
 
 
 def test_a_leader_that_is_down_or_managed_is_not_reported():

@@ -212,7 +212,7 @@ def enable_worker(cluster, monkeypatch, **first_check):
 @pytest.mark.parametrize("has_queue", [True, False])
 def test_an_enabled_worker_is_reported_until_the_leader_restarts(cluster, monkeypatch, has_queue):
     assert enable_worker(cluster, monkeypatch, has_queue=has_queue) == ["NO_WORK.refused"]
-    assert cluster.findings[0]["first"] == _mac_commands.RESTART
+    assert cluster.findings[0]["first"] == _mac_commands.restart(MAC)
     assert cluster.watch(2) == ["NO_WORK.refused"]
     assert cluster.check(60, has_queue=False) == ["NO_WORK.refused"]
     cluster.leader_started = cluster.now

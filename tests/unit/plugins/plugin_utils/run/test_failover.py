@@ -247,7 +247,7 @@ def test_a_dead_mac_is_the_first_line_and_its_start_is_next(cluster, seconds, na
     report = report_of(judgement)
     assert MAC not in judgement["before"]["state"]["connected_ids"] and not judgement["act"]
     assert _headline.lines(report)[0] == f"The leader {MAC} is down."
-    assert "launchctl load" in _next_step.next_step(report).command
+    assert _next_step.next_step(report).command == _mac_commands.restart(MAC)
     assert proposed_leader(report) in VOTERS
 
 
@@ -470,7 +470,7 @@ def test_the_name_is_validated_before_any_node_is_queried():
 def test_a_returned_mac_is_reported_with_the_command_to_run_on_it(cluster):
     judgement = cluster.taken_over_by(NEW).judge(NEW)
     assert nodes_with(judgement, "LEADER_UNMANAGED") == {MAC} and not judgement["act"]
-    assert f"preferred_leader: {NEW}/" in _next_step.next_step(report_of(judgement)).command
+    assert _next_step.next_step(report_of(judgement)).command == _mac_commands.restart(MAC)
 
 
 @pytest.mark.parametrize("more", ["", f"coordinator_nodes: [{NEW}]\n"])
@@ -482,7 +482,7 @@ def test_leadership_is_handed_back_to_a_mac_that_leads(cluster, more):
 
 def test_a_mac_that_follows_has_to_be_made_leader_first(cluster):
     judgement = cluster.taken_over_by(NEW).mac_follows(NEW).judge(NEW, leader=MAC)
-    assert not judgement["act"] and f"preferred_leader: {MAC}/" in judgement["required_step"][1]
+    assert not judgement["act"] and judgement["required_step"][1] == _mac_commands.set_leader(MAC, MAC)
 
 
 # --- --limit ---
@@ -579,9 +579,10 @@ def test_a_voter_that_only_names_no_leader_is_not_watched_like_an_election(clust
     assert check["stable_for"] == (0 if is_brief else check["seconds"])
 
 
-def test_the_report_shows_the_whole_command_that_switches_the_macs_healers_off(cluster):
+def test_the_report_shows_how_to_switch_the_macs_healers_off(cluster):
     page = html.unescape(_page.as_html(report_of(cluster.judge())))
-    assert _mac_commands.set_variables(_original_command.HEALER_SWITCHES, "0") in page
+    assert " and ".join(_original_command.HEALER_SWITCHES) in page
+    assert _mac_commands.restart(MAC) in page
 
 
 def behind_router(cluster, claims_lead):
@@ -602,7 +603,7 @@ def test_a_mac_that_cannot_be_queried_only_replaces_the_leader_if_it_claims_the_
     assert run_plan["waves"] == [[NEW]] * leads
     if not leads:
         assert "its heartbeats do not show that it leads" in run_plan["refusals"][0]
-        assert f"preferred_leader: {MAC}/" in run_plan["required_step"][1]
+        assert run_plan["required_step"][1] == _mac_commands.set_leader(MAC, MAC)
 
 
 @pytest.mark.parametrize("leads", [False, True])

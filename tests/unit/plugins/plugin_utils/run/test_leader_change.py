@@ -73,9 +73,12 @@ def test_an_edit_is_refused_like_the_option_while_the_mac_leads(on_nodes):
     assert (
         edit["refusals"][0] == option["refusals"][0] and "preferred_leader in hosts.yaml differs" in edit["refusals"][1]
     )
-    assert _headline.lines(report_of(edit))[0] == f"{MAC} leads although {NEW} should, and runs cannot change it."
+    assert (
+        _headline.lines(report_of(edit))[0]
+        == f"{MAC} leads although {NEW} should, and only a run on {MAC} can change it."
+    )
     for judgement in (edit, option):
-        assert "launchctl unload" in _next_step.next_step(report_of(judgement)).command
+        assert _next_step.next_step(report_of(judgement)).command.endswith(f"restart -l {MAC} -e p2p_leader={NEW}")
 
 
 @pytest.mark.parametrize("on_nodes", [OLD, None])
@@ -293,7 +296,7 @@ def test_a_rollback_only_hands_back_to_a_mac_that_leads(backup, undoes_all_runs)
     assert judgement["waves"] == [[NEW]] and judgement["nodes"][NEW]["reset_leader"] and judgement["leader"] == MAC
     judgement = roll_back(cluster.mac_follows(NEW))
     assert_refused(judgement, "as a follower")
-    assert f"preferred_leader: {MAC}/" in _next_step.next_step(report_of(judgement)).command
+    assert _next_step.next_step(report_of(judgement)).command.endswith(f"restart -l {MAC} -e p2p_leader={MAC}")
 
 
 def test_the_rollback_of_a_hand_back_is_refused_while_the_mac_leads():

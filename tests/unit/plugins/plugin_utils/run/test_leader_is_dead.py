@@ -79,12 +79,11 @@ def test_a_former_leader_does_not_block_its_successor():
     assert [NEW] in run_plan["waves"]
 
 
-@pytest.mark.parametrize(("refuses", "may_unload"), [(True, True), (False, False)])
-def test_the_first_command_starts_the_mac_and_never_kills_a_stalled_one(refuses, may_unload):
+@pytest.mark.parametrize(("refuses", "playbook"), [(True, "restart"), (False, "setup")])
+def test_the_first_command_starts_the_mac_and_never_kills_a_stalled_one(refuses, playbook):
     findings = Cluster().mac_died(refuses=refuses).judge()["before"]["findings"]
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
-    assert "launchctl load" in _findings.first_command([down])
-    assert ("launchctl unload" in down["first"]) is may_unload
+    assert _findings.first_command([down]) == f"ansible-playbook ringrift.p2p.{playbook} -l {MAC}"
     assert "-e p2p_leader=" in down["remedy"]
     assert "returns as a second leader" in down["remedy"]
 
