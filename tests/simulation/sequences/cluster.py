@@ -337,19 +337,22 @@ class Cluster:
             return http.ConnectResult(True), object()
         return http.ConnectResult(False, f"{address}: Connection refused", True, "port_closed"), None
 
+    def _response(self, method, address, path, *arguments, **options):
+        status, body, error, clock = self._request(method, address, path, *arguments, **options)
+        if status is None:
+            return http.Response(None, None, error, self._connect(address, 0)[0].error_kind or "timed_out")
+        return http.Response(status, body, error, "other" if error else None, clock)
+
     def _request(self, method, address, path, *_arguments, **_options):
         name = self._target(address)
         if not self.responds(name):
-            attempt = self._connect(address, 0)[0]
-            return http.Response(
-                None, None, attempt.error or f"{address}: timed out", attempt.error_kind or "timed_out"
-            )
+            return None, None, self._connect(address, 0)[0].error or f"{address}: timed out", None
         if path == "/loops/status":
-            return http.Response(200, self.listener(name).work.status(), clock=self.now)
+            return 200, self.listener(name).work.status(), None, self.now
         if path == "/election/reset":
             self.machines[name].is_forced = False
         elif method == "POST":
-            return http.Response(404, {}, f"{address}: responded with status 404", "other", self.now)
+            return 404, {}, f"{address}: responded with status 404", self.now
         leaders = self.leaders()
         leader = name if name in leaders else next(iter(leaders), self.last_leader)
         body = {"node_id": name, "role": "leader" if name in leaders else "follower", "leader_id": leader}
@@ -362,7 +365,7 @@ class Cluster:
         else:
             started = self.EPOCH if name == MAC else self.listener(name).started
             body.update(healthy=True, timestamp=self.now, uptime_seconds=self.now - started)
-        return http.Response(200, body, clock=self.now)
+        return 200, body, None, self.now
 
     def _network(self):
         def sample_round(endpoints, timeout, now=None):
@@ -370,7 +373,7 @@ class Cluster:
 
         return [
             (http, "_open", self._connect),
-            (http, "_request", self._request),
+            (http, "_request", self._response),
             (http, "sample_round", sample_round),
             # Its thread would advance the clock out of turn, and a simulated process needs no waking.
             (http, "keep_awake", lambda _address: None),
