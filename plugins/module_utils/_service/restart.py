@@ -141,7 +141,9 @@ class Restart:
         finally:
             jobs.report_killed()
         if plan.stops or plan.starts:
-            self.result["done"].append(summary(self.result, plan.stops, plan.starts, waited_for_jobs=False))
+            # A rollback may leave nothing to start.
+            has_started = plan.starts and (self.result["started_after"] is not None or not plan.stops)
+            self.result["done"].append(summary(self.result, plan.stops, has_started, waited_for_jobs=False))
         # Reset it last, because the old process may have forced itself again.
         if node.parameters["reset_leader"] and (plan.starts or not plan.stops) and node.voters.is_forced():
             node.voters.reset_leader(node.token())

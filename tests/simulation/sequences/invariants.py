@@ -34,6 +34,8 @@ class Invariants:
         self.protected, self.stopped, self.in_maintenance = set(), set(), set()
         # The lines that the operator has added to the hosts file, each with its time.
         self.notes = {}
+        # The leaders that the operator has written into the hosts file by hand.
+        self.named_by_hand = set()
 
     def is_up(self, name):
         """Return whether a node has responded lately. One with a bad commit is down for a part of every minute."""
@@ -68,7 +70,9 @@ class Invariants:
 
             self.check_notes()
             leaders = self.leaders()
-            require(len(leaders) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
+            # RingRift spreads the operator's own edit of `preferred_leader`, and obeys it at a start without any run.
+            counted = leaders if before.has_run else leaders - (self.named_by_hand - before.leaders)
+            require(len(counted) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
             for job in (*before.jobs, *before.users_jobs):
                 is_lost = job.status not in (None, 0) and job not in before.doomed_jobs
                 require(not is_lost, "jobs", f"{job.argv[1]} on {job.machine.name} has died unannounced")
@@ -90,9 +94,11 @@ class Invariants:
                 require(note in copy.read_text() or not is_newer, "edits", f"{name} has a newer file without {note!r}")
 
     def check_run(self, before, preview, run):
-        cluster, command = self.cluster, run.command
+        cluster, command, before.has_run = self.cluster, run.command, True
         predicted = preview.report["changes"]
         announced = {name for name in NODES if _mentions(preview, name, r"started the orchestrator")}
+        # A rollback may stop a node that did not run before the change, if its plan says so.
+        may_stop = {name for name in NODES for line in run.plan_lines if line.startswith("stopped ") and name in line}
         # Other nodes restart by themselves.
         stable = set(NODES) - before.crashing
         started = before.started() & stable
@@ -100,7 +106,8 @@ class Invariants:
         changed = {name for name, files in self.files().items() if files != before.files[name]}
         require(changed <= predicted.keys(), "preview", f"it has not announced changes of {sorted(changed)}")
         if not (run.failed or before.crashing or before.jobs or before.items):
-            require(announced <= started, "preview", f"the run has not started {sorted(announced - started)}")
+            missing = announced - started - may_stop
+            require(not missing, "preview", f"the run has not started {sorted(missing)}")
 
         for job in before.jobs:
             name = job.machine.name
@@ -125,7 +132,7 @@ class Invariants:
         voters = {name for name in affected & stable & set(VOTERS) if before.orchestrators[name]}
         require(len(voters) <= 1, "soak", f"the running voters {sorted(voters)} got a commit that does not stay up")
 
-        before.stay_up = before.up
+        before.stay_up = before.up - may_stop
         self.stopped -= announced & before.started()
         if command.playbook == "rollback":
             self.protected = {
@@ -157,7 +164,7 @@ class State:
         cluster = self.cluster = invariants.cluster
         self.leaders, self.files, self.start_count = invariants.leaders(), invariants.files(), len(cluster.starts)
         self.orchestrators = {other: cluster.listener(other) for other in NODES}
-        self.up, self.stay_up = set(filter(invariants.is_up, NODES)), set()
+        self.up, self.stay_up, self.has_run = set(filter(invariants.is_up, NODES)), set(), False
         recent = [process for process in cluster.starts if process.started > cluster.now - SETTLE_SECONDS]
         self.crashing = {process.machine.name for process in recent if process.crashes_at != NEVER}
         self.jobs = [job for machine in cluster.machines.values() for job in cluster.jobs(machine)]

@@ -237,6 +237,7 @@ class Sequences(RuleBasedStateMachine):
     def edit_hosts_file(self, leader):
         with self.step():
             file = self.cluster.hosts_file
+            self.checks.named_by_hand.add(leader)
             file.write_text(hosts_digest.with_preferred_leader(file.read_text(), leader))
             os.utime(file, (self.cluster.now, self.cluster.now))
 

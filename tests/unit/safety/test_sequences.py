@@ -248,3 +248,24 @@ def test_a_hung_leader_comes_back_after_the_hosts_file_has_named_the_mac(play):
     play.protect(cancel_in=("node_config", 0, 0))
     play.edit_hosts_file(MAC)
     play.hang(FIRST)
+
+
+@pytest.mark.slow
+def test_a_rollback_that_stops_a_node_says_so(play):
+    play.begin(leader=SECOND, by_hand={*VOTERS, WORKER}, protected=False)
+    play.reboot(WORKER)
+    play.repair(limit=(WORKER,))
+    play.rollback(limit=(WORKER,))
+    assert not play.cluster.listener(WORKER)
+    assert play.last_run.report["changes"][WORKER][-1].startswith("stopped the orchestrator")
+
+
+@pytest.mark.slow
+def test_next_repairs_the_second_leader_after_an_edit_by_hand_and_a_crash(play):
+    play.begin(leader=MAC, by_hand=(), protected=True, mac_gossips=True)
+    play.edit_hosts_file(FIRST)
+    play.crash(FIRST)
+    assert play.checks.leaders() == {MAC, FIRST}
+    play.edit_hosts_file(MAC)
+    play.follow_next()
+    assert play.checks.leaders() == {MAC}
