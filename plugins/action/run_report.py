@@ -124,7 +124,8 @@ class ActionModule(_task_context.ControllerAction):
         """What kind of run it was, and with which options."""
         judgement, setup = state.plan, state.setup
         digest = state.leader_edit.get("digest") or state.hosts_edit.get("digest", "")
-        is_edited = state.hosts_edit.get("changed") or state.leader_edit.get("changed")
+        # Gossip may have brought the new leader into a linked file before the run's own edit.
+        is_edited = state.hosts_edit.get("changed") or digest != state.hosts_edit.get("digest", "")
         backup = state.hosts_edit.get("backup_file") if is_edited else None
         recovers = judgement.get("recovering") or state.recovers
         # Once a new list of voters is in the hosts file, all on it are survivors.

@@ -104,6 +104,8 @@ class Invariants:
         started = before.started() & stable
         require(started <= announced, "preview", f"it has not announced the start of {sorted(started - announced)}")
         changed = {name for name, files in self.files().items() if files != before.files[name]}
+        if cluster.mac_gossips and any("gossip can bring back" in line for line in preview.plan_lines):
+            changed.discard("controller")
         require(changed <= predicted.keys(), "preview", f"it has not announced changes of {sorted(changed)}")
         if not (run.failed or before.crashing or before.jobs or before.items):
             missing = announced - started - may_stop

@@ -109,6 +109,8 @@ def test_a_cancelled_failover_makes_no_second_leader_later(play, event):
     getattr(play, event)(THIRD)
     assert play.checks.leaders() == {FIRST}
     play.follow_next()
+    assert play.checks.leaders() == {FIRST}
+    play.failover(leader=THIRD, busy="restart")
     assert play.checks.leaders() == {THIRD}
 
 
@@ -129,6 +131,14 @@ def test_a_staged_hosts_file_does_not_replace_a_later_edit(play):
     play.update(is_bad=False, tags={"skip_tags": ("restart",)})
     play.add_note()
     play.systemctl(WORKER, "restart")
+
+
+@pytest.mark.slow
+def test_the_rollback_of_a_failover_restores_a_hosts_file_that_gossip_has_changed_first(play):
+    play.begin(leader=FIRST, by_hand=(), protected=True, mac_gossips=True)
+    play.failover(SECOND)
+    play.rollback()
+    assert play.last_run.report["changes"]["controller"] == ["restored the hosts file"]
 
 
 @pytest.mark.slow

@@ -98,7 +98,12 @@ def _hosts_file_lines(run_plan: RunPlan, rollback: RollbackPlan) -> list[str]:
     changes = []
     for name, request in run_plan.get("hosts_copies", {}).items():
         leader = f"preferred_leader: {request['preferred_leader'] or 'none'}"
-        change = "the restored hosts file" if request["content"] else f"{leader}, but your hosts file stays as it is"
+        if not request["content"]:
+            change = f"{leader}, but your hosts file stays as it is"
+        elif rollback.hosts_file and not rollback.edited_since:
+            change = "the restored hosts file"
+        else:
+            change = f"your hosts file with {leader}, which gossip can bring back to a linked file"
         changes.append((name, change))
     return text + _by_node("copy to", changes)
 
