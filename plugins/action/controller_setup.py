@@ -28,7 +28,8 @@ class ActionModule(_task_context.RunAction):
             return self._unschedule(state, task_vars)
         chosen = _task_context.chosen_settings(self, task_vars)
         folder = task_vars.get("inventory_dir") or os.path.dirname(_task_context.hosts_file_path(self, task_vars))
-        file = _setup.plan_settings_file(str(folder), chosen.difference(_command_line.typed_variables()))
+        typed = _command_line.typed_variables()
+        file = _setup.plan_settings_file(str(folder), chosen.difference(typed), typed)
         result: ActionResult = {"changed": bool(file.content), "done": [], "notes": file.notes}
         result["setup_step"] = _setup.next_step("p2p_notify" in chosen)
         if not file.content:

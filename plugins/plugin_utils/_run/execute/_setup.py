@@ -33,16 +33,20 @@ class SettingsFile(t.NamedTuple):
     notes: list[str]
 
 
-def plan_settings_file(inventory_folder: str, stored: t.Container[str]) -> SettingsFile:
-    """Return the settings file. It leaves out the `stored` settings, because it would override the operator's."""
+def plan_settings_file(inventory_folder: str, stored: t.Container[str], typed: t.Container[str] = ()) -> SettingsFile:
+    """Return the settings file. It leaves out the `stored` settings, because it would override the operator's.
+
+    The `typed` settings hide what an existing file says, so the notes don't ask for them.
+    """
     folder = pathlib.Path(inventory_folder, "group_vars")
-    lines = [f"{name}: {value}" for name, value in JOB_CHOICES.items() if name not in stored]
+    lines = {name: f"{name}: {value}" for name, value in JOB_CHOICES.items() if name not in stored}
     candidates = (folder / f"p2p{extension}" for extension in ("", *C.YAML_FILENAME_EXTENSIONS))
     existing = next(filter(os.path.lexists, candidates), None)
     if existing is None:
-        return SettingsFile(folder / "p2p.yml", _COMMENT + "".join(f"{line}\n" for line in lines), [])
+        return SettingsFile(folder / "p2p.yml", _COMMENT + "".join(f"{line}\n" for line in lines.values()), [])
     advice = f"So that no run waits for self-play or trainings, add this to {shown(existing)}:"
-    return SettingsFile(existing, "", [advice, *lines] if lines else [])
+    missing = [line for name, line in lines.items() if name not in typed]
+    return SettingsFile(existing, "", [advice, *missing] if missing else [])
 
 
 def shown(path: pathlib.Path) -> str:

@@ -45,3 +45,13 @@ def test_the_next_step_is_the_first_that_is_missing(tmp_path, monkeypatch, file,
     (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
     (tmp_path / file).touch()
     assert _setup.next_step(has_webhook_setting=False) == expected
+
+
+def test_a_typed_setting_is_stored_in_a_new_file(tmp_path):
+    file = _setup.plan_settings_file(str(tmp_path), (), typed={"p2p_busy_wait"})
+    assert yaml.safe_load(file.content)["p2p_busy_wait"] == 0
+
+
+def test_a_typed_setting_is_not_missing_from_the_file_that_setup_created(tmp_path):
+    _setup.create(_setup.plan_settings_file(str(tmp_path), ()))
+    assert _setup.plan_settings_file(str(tmp_path), {"p2p_busy"}, typed={"p2p_busy_wait"}).notes == []
