@@ -25,6 +25,7 @@ _OWN_PROBE = re.compile(r'127\.0\.0\.1 .*"GET /health HTTP/1\.1" .* aiohttp/')
 # Work that is disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
 _REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
 _DISABLED = re.compile(r"\[capacity\] (?P<node>\S+) rejected for (?P<type>training|selfplay): \w+_enabled=false")
+_UNKNOWN = re.compile(r"Rejected claim from unknown node: (?P<node>\S+)")
 # A refusal is quoted for this many seconds.
 RECENT_SECONDS = 300.0
 
@@ -87,3 +88,12 @@ def parse_disabled_work(lines: t.Iterable[str], oldest: float) -> dict[str, list
         if (match := _DISABLED.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
             disabled.setdefault(match["node"], set()).add(match["type"])
     return {name: sorted(work_types) for name, work_types in disabled.items()}
+
+
+def parse_unknown_nodes(lines: t.Iterable[str], oldest: float) -> list[str]:
+    """Return the nodes that the leader has refused since `oldest`, because its hosts file lacks them."""
+    unknown = set()
+    for line in lines:
+        if (match := _UNKNOWN.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
+            unknown.add(match["node"])
+    return sorted(unknown)

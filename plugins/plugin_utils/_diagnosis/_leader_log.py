@@ -72,6 +72,8 @@ class LeaderLog(t.NamedTuple):
     refusals: t.Mapping[str, str] = {}
     # The types of work that the running process refuses to each node, because its hosts file disables them.
     disabled_work: t.Mapping[str, list[str]] = {}
+    # The nodes that the running process refuses, because its hosts file lacks them.
+    unknown_nodes: t.Sequence[str] = ()
     # If the leader does not respond, these are its recent errors, whichever process has logged them.
     last_errors: t.Sequence[LoggedError] = ()
 
@@ -106,6 +108,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         start_error=None if report else _error_before_start(log) or _error_after_start(log),
         refusals=_access_log.parse_refusals(itertools.chain.from_iterable(log.files.values()), log.read_at),
         disabled_work=_access_log.parse_disabled_work(itertools.chain.from_iterable(log.files.values()), started_at),
+        unknown_nodes=_access_log.parse_unknown_nodes(itertools.chain.from_iterable(log.files.values()), started_at),
         last_errors=[logged_errors.masked(error) for error in recent],
     )
 

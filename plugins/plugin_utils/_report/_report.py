@@ -243,6 +243,9 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
         "reached": report["reached"],
     }
     activity = report.get("history", past).get("activity") or past["activity"]
+    if not report["after"].get("evaluated", True):
+        # A run that was refused or has failed before its diagnosis has tracked nothing.
+        activity = past["activity"]
     report["history"] = {
         "runs": [*past["runs"], point][-_history.MAX_RUNS :],
         "findings": records,

@@ -55,6 +55,8 @@ def updated(view: ClusterView, work: Work) -> LeadersList | None:
     for name, work_types in view.leader_log.disabled_work.items():
         if name in view.members:
             disabled[name] = list(dict.fromkeys([*disabled.get(name, ()), *work_types]))
+    for name in view.leader_log.unknown_nodes:
+        disabled.pop(name, None)
     return {**known, "disabled": disabled}
 
 

@@ -129,6 +129,12 @@ def test_the_log_of_the_running_leader_shows_an_entry_that_no_check_has_seen_dis
     assert check_on_mac(cluster, message, level="INFO", ago=ago) == causes
 
 
+@pytest.mark.parametrize(("ago", "causes"), [(0, ["NO_WORK.refused"]), (11 * HOUR, [])], ids=["running", "former"])
+def test_the_log_of_the_running_leader_shows_a_node_that_no_check_has_seen_added(cluster, ago, causes):
+    message = f"[work_claim] Rejected claim from unknown node: {WORKER}"
+    assert check_on_mac(cluster, message, level="WARNING", ago=ago) == causes
+
+
 def test_the_leader_s_log_explains_a_missing_model(cluster):
     cluster.train(600, arrives=False)
     check_on_mac(cluster, f"[ModelFetch] rsync failed for hex8_2p from {WORKER}: Permission denied", ago=500, count=1)

@@ -53,6 +53,13 @@ def test_a_limited_run_keeps_the_history_of_other_nodes():
     assert not only(look(3, {"hetzner-node-0": "medium"}, limited))["hetzner-node-0"]["new"]
 
 
+def test_a_run_without_a_diagnosis_keeps_what_earlier_checks_have_tracked():
+    earlier = look(1, {})
+    earlier["history"]["activity"]["trained_at"] = 1000.0
+    refused = _report.build({**cases.diagnosis(22), "evaluated": False}, None, {}, cases.RUN)
+    assert _report.with_history(refused, earlier)["history"]["activity"]["trained_at"] == 1000.0
+
+
 def test_a_repaired_finding_is_counted_once_and_is_gone_afterwards():
     report = cases.repaired()
     record = report["history"]["findings"]["STALE_LOCK runpod-node-3"]
