@@ -80,9 +80,19 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: "3.13"
       - run: make unit-controller
       - run: make check-run
+      - name: Install the newest ansible-core, as a new Mac gets it
+        run: |
+          python -m venv "$RUNNER_TEMP/newest"
+          "$RUNNER_TEMP/newest/bin/pip" install ansible-core pytest hypothesis
+          "$RUNNER_TEMP/newest/bin/ansible" --version
+      - name: Schedule the check, and restart an agent that is slow to stop, with the real launchd
+        env:
+          REAL_LAUNCHD: "1"
+        run: |
+          "$RUNNER_TEMP/newest/bin/python" -m pytest -rs tests/unit/mac
 
   docsite:
     name: Reference site

@@ -39,6 +39,7 @@ from ..plugin_utils._run.evaluate import (
 from ..plugin_utils._run.evaluate._survey import EvaluationInputs, survey
 from ..plugin_utils._run.execute import _finalize, _long_wait, _mac_check, _soak, _waves
 from ..plugin_utils._run.inputs import (
+    _command_line,
     _inputs,
     _local_logs,
     _probe_plan,
@@ -84,6 +85,10 @@ def _merged_checks(state: RunState, is_first: bool) -> t.Mapping[str, ObserveRes
     return _probe_plan.with_heartbeat_wait(observed, state.heartbeat_wait())
 
 
+def _mac_lines(run_plan: RunPlan) -> list[str]:
+    return [_command_line.respelled(line) for line in _mac_plan.lines(run_plan)]
+
+
 class ActionModule(_task_context.RunAction):
     """Evaluates the observations of all nodes together, once for the whole play."""
 
@@ -98,6 +103,8 @@ class ActionModule(_task_context.RunAction):
                 run_plan["is_invalid"] = True
             if isinstance(exc, _inputs.RunError) and exc.advice:
                 run_plan["required_step"] = [exc.advice]
+            if state.only_restarts_macs:
+                run_plan["selected"] = []
             early = state.early_plan
             if early:
                 # The run holds leases, and has to finish the work that it has begun.
@@ -152,11 +159,11 @@ class _Check:
         run_plan, early = self._evaluate(self._common_inputs()), self.state.early_plan
         if not early:
             run_plan, lines = self._with_plan(run_plan)
-            return run_plan, lines + _mac_plan.lines(run_plan)
+            return run_plan, lines + _mac_lines(run_plan)
         remaining = _early_start.remaining_work(run_plan, early)
         lines = self._with_plan(remaining)[1] if remaining["touched"] or remaining["edits"] else []
         run_plan = _early_start.merge_plans(early, remaining)
-        return run_plan, lines + _mac_plan.lines(run_plan)
+        return run_plan, lines + _mac_lines(run_plan)
 
     def _refuse_after_other_change(self) -> None:
         """Raise RunError if this run continues an update, and a node has lost its commit since."""
@@ -277,7 +284,9 @@ class _Check:
             settings = {**settings, "p2p_leader": "", "p2p_gone": []}
 
         def evaluate(generated_secrets: t.Mapping[str, str]) -> RunPlan:
-            settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets)
+            # A Mac alone gets the commit that the nodes run.
+            overrides = {"orchestrator_update": False} if state.only_restarts_macs else {}
+            settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets, overrides)
             return _evaluation.evaluate(
                 text or self.text, self.source, settings, setup["scope"], inputs, settings_reader, find_release
             )

@@ -25,8 +25,8 @@ MARKED = {
         plugins/modules/test_node_info.py""",
     "controller": """plugins/plugin_utils/base plugins/plugin_utils/diagnosis plugins/plugin_utils/hosts_file
         plugins/plugin_utils/plan plugins/plugin_utils/report plugins/plugin_utils/run
-        plugins/test_macos_controller.py""",
-    "core": """plugins/action plugins/callback plugins/inventory plugins/modules released roles
+        plugins/test_macos_controller.py mac""",
+    "core": """plugins/action plugins/callback plugins/inventory plugins/modules released roles mac/test_playbooks.py
         attack/test_planted_secrets.py cluster/test_cluster_health.py cluster/test_restart_lease.py
         plugins/plugin_utils/hosts_file/test_parser.py plugins/plugin_utils/node_files/test_original_startup.py
         plugins/plugin_utils/report/test_alerts.py""",

@@ -9,7 +9,6 @@ import contextlib
 import http.client
 import json
 import os
-import plistlib
 import re
 import subprocess
 import sys
@@ -34,6 +33,7 @@ RAFT_LEADER, STANDBY = max(VOTERS), "hetzner-cpu1"
 STABILIZE = "ansible-playbook playbooks/stabilize.yml"
 DIAGNOSE = "ansible-playbook playbooks/diagnose.yml"
 ROLLBACK = "ansible-playbook playbooks/rollback.yml"
+RESTART_MAC, START_MAC = (f"ansible-playbook playbooks/{name}.yml -l {MAC}" for name in ("restart", "setup"))
 MAC_IS_OFF = f"-e p2p_switched_off={MAC}"
 AGENTS = "/root/Library/LaunchAgents"
 ORCHESTRATOR = r"python3? scripts/p2p_orchestrator\.py "
@@ -120,6 +120,26 @@ def write(name, path, content):
     containers.execute(name, "sh", "-c", script, path, stdin=content)
 
 
+def reload_mac(variable, value):
+    """Restart the Mac's orchestrator with another variable, as an operator without the collection would."""
+    agent = f"{AGENTS}/com.ringrift.p2p-orchestrator.plist"
+    containers.execute(MAC, "plutil", "-replace", f"EnvironmentVariables.{variable}", "-string", value, agent)
+    script = 'launchctl bootout gui/0 "$0"; until launchctl bootstrap gui/0 "$0"; do sleep 1; done'
+    containers.execute(MAC, "timeout", "60", "sh", "-c", script, agent)
+
+
+def set_leader_on_mac(leader):
+    """Do what `restart` does on a Mac that is the controller, which the lab's is not."""
+    text = re.sub(r"(?m)^preferred_leader:.*", f"preferred_leader: {leader}", inventory.hosts_file())
+    modified = containers.execute(STANDBY, "stat", "-c", "%Y", hosts_path(STANDBY)).strip()
+    script = 'cat >"$0.new" && touch -d "@$1" "$0.new" && mv "$0.new" "$0"'
+    containers.execute(MAC, "sh", "-c", script, hosts_path(MAC), modified, stdin=text.encode())
+    reload_mac("RINGRIFT_IS_COORDINATOR", "true" if leader == MAC else "")
+    if leader != MAC:
+        curl = "curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d {} http://127.0.0.1:8770/election/reset"
+        containers.execute(MAC, *curl.split())
+
+
 def assert_refused(command, reason):
     before, hosts_file, leading = pids(), inventory.hosts_file(), leaders()
     done = run(command)
@@ -178,7 +198,8 @@ def test_one_run_leaves_the_mac_as_the_only_leader():
 
 
 def test_failover_is_refused_while_the_mac_leads():
-    assert "launchctl unload" in assert_refused(f"{STABILIZE} -e p2p_leader={STANDBY}", f"{MAC} still leads").step
+    refused = assert_refused(f"{STABILIZE} -e p2p_leader={STANDBY}", f"{MAC} still leads")
+    assert f"{RESTART_MAC} -e p2p_leader={STANDBY}" in refused.step
 
 
 def test_an_edit_is_refused_in_the_same_way_and_protect_does_not_spread_it():
@@ -228,7 +249,7 @@ def test_a_dead_mac_is_the_first_line_and_its_start_is_next():
     done = run(DIAGNOSE)
     assert not done.report["after"]["nodes"][MAC]["connected"]
     assert f"The leader {MAC} is down, or no node reaches it." in done.said, done.said[-8000:]
-    assert "launchctl load" in done.step, done.said[-8000:]
+    assert START_MAC in done.step, done.said[-8000:]
     assert f"p2p_leader={STANDBY} {MAC_IS_OFF}" in done.said, done.said[-8000:]
 
 
@@ -238,7 +259,7 @@ def test_a_run_repairs_the_rest_and_does_not_wait_for_the_dead_mac():
     assert done.status != 0 and done.report["after"]["nodes"][LOCKED]["connected"], done.said[-8000:]
     assert done.said.index("will not wait") < done.said.index("restarting 1 of 1"), done.said[-8000:]
     assert done.seconds < inventory.FIELD_SETTINGS["p2p_timeout"] / 2, done.said[-8000:]
-    assert "launchctl load" in done.step
+    assert START_MAC in done.step
 
 
 def test_failover_is_refused_until_the_operator_confirms_that_the_silent_mac_is_off():
@@ -260,25 +281,15 @@ def test_the_failover_is_not_rolled_back_while_the_mac_is_dead():
     assert_refused(ROLLBACK, f"{MAC} cannot become the leader: it does not respond")
 
 
-def test_the_printed_command_makes_the_returned_mac_a_follower_with_the_current_hosts_file():
+def test_the_returned_mac_is_reported_and_only_changed_by_a_run_on_itself():
     start_mac()
-    with open(inventory.KEY, "rb") as stream:
-        write(MAC, "/root/.ssh/id_cluster", stream.read())
-    # RingRift's agent starts an orchestrator when none responds. This one only shows that it is stopped.
-    agent = {"Label": "com.ringrift.resilience", "ProgramArguments": ["sleep", "9999"], "EnvironmentVariables": {}}
-    agent.update(WorkingDirectory="/", StandardOutPath="/dev/null")
-    write(MAC, f"{AGENTS}/com.ringrift.resilience.plist", plistlib.dumps(agent))
-    containers.execute(MAC, "launchctl", "load", f"{AGENTS}/com.ringrift.resilience.plist")
-    resilience = containers.execute(MAC, "pgrep", "-xf", "sleep 9999")
     containers.execute(MAC, "sh", "-c", 'echo "# stale" >>"$0" && touch -d yesterday "$0"', hosts_path(MAC))
 
     done = run(DIAGNOSE)
     assert [item["node"] for item in findings(done, "LEADER_UNMANAGED")] == [MAC], done.said[-8000:]
-    containers.execute(MAC, "bash", "-c", done.step)
-    assert hosts_file_of(MAC) == inventory.hosts_file()
-    modified = {name: containers.execute(name, "stat", "-c", "%Y", hosts_path(name)) for name in (MAC, STANDBY)}
-    assert modified[MAC] == modified[STANDBY]
-    assert containers.execute(MAC, "pgrep", "-xf", "sleep 9999") != resilience
+    assert RESTART_MAC in done.step
+    assert_refused(RESTART_MAC, "this machine is another one")
+    set_leader_on_mac(STANDBY)
     wait_until(lambda: {health(name).get("leader_id") for name in (MAC, *VOTERS)} == {STANDBY})
     assert_leads(run(STABILIZE), STANDBY)
 
@@ -286,7 +297,8 @@ def test_the_printed_command_makes_the_returned_mac_a_follower_with_the_current_
 def test_leadership_is_handed_back_to_the_mac():
     before = pids()
     refused = assert_refused(f"{STABILIZE} -e p2p_leader={MAC}", "it runs as a follower")
-    containers.execute(MAC, "bash", "-c", refused.step)
+    assert f"{RESTART_MAC} -e p2p_leader={MAC}" in refused.step
+    set_leader_on_mac(MAC)
     wait_until(lambda: MAC in leaders())
     assert_leads(run(f"{STABILIZE} -e p2p_leader={MAC}"), MAC)
     assert restarted(before) == {STANDBY}
@@ -344,11 +356,7 @@ def test_a_rollback_leaves_earlier_runs_alone_if_the_last_one_has_reverted_itsel
 
 def test_a_leader_that_alone_requires_a_token_is_reported():
     def restart_mac(token):
-        agent = f"{AGENTS}/com.ringrift.p2p-orchestrator.plist"
-        key = "EnvironmentVariables.RINGRIFT_CLUSTER_AUTH_TOKEN"
-        containers.execute(MAC, "plutil", "-replace", key, "-string", token, agent)
-        for verb in ("unload", "load"):
-            containers.execute(MAC, "launchctl", verb, agent)
+        reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", token)
         wait_until(lambda: {health(name).get("leader_id") for name in (MAC, *VOTERS)} == {MAC})
 
     restart_mac("only-on-the-mac")

@@ -29,6 +29,7 @@ _MAY_RESTART_HEALTHY_NODES = (
     "orchestrator_update",
     "orchestrator_disable_rivals",
 )
+_OUTDATED_LEADER: tuple[_catalogue.Cause, ...] = ("REVISION_SKEW.leader_differs", "REVISION_SKEW.only_leader_is_old")
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
 
@@ -143,8 +144,6 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     refused = next((group for group in findings.manual if group["cause_name"] == "NO_WORK.refused"), None)
     if is_done and refused:
         return _manual_step(refused)
-    if run["rollback"] and report["changes"] and not run["check_mode"] and findings.outdated_leader:
-        return _manual_step(findings.outdated_leader)
     if is_done and run["limit"] and "update" in _goals(run) and run["progress"].get("others", True):
         return _continuation("Update the other nodes", _unlimited_command(run))
     if is_done and run.get("leader") and missing and _are_unmanaged(missing, report):
@@ -157,6 +156,9 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     severe = [group for group in findings.manual if group["severity"] in _catalogue.SEVERE]
     if run.get("task") == "uninstall" and not run["check_mode"]:
         return NextStep("nothing")
+    has_moved_nodes = (run["rollback"] or "update" in _goals(run)) and not (run["check_mode"] or run["diagnose_only"])
+    if has_moved_nodes and findings.outdated_leader and not severe:
+        return _outdated_leader_step(findings.outdated_leader)
     # After a rollback, the operator has just chosen what to take away.
     if not severe and findings.has("UNPROTECTED") and not run["rollback"]:
         return findings.protection_step()
@@ -166,11 +168,19 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     if manual and (missing or _verdict.of_report(report) == "degraded"):
         return _manual_step(manual[0])
     if missing:
+        start = _request.Request("restart", missing[0]).command
         return NextStep(
-            f"Runs do not manage {_text.compact_names(missing)}. Start the orchestrator there, or set "
-            "`status: offline` for it. Check again after a start, because a former leader returns as a second leader."
+            f"Only a run on {_text.compact_names(missing)} itself can start its orchestrator. Run `{start}` there, "
+            "which gives it its present role, or set `status: offline` for it."
         )
     return SETUP_STEPS[run["setup_step"]] if is_done and "setup_step" in run else NextStep("nothing")
+
+
+def _outdated_leader_step(group: FindingGroup) -> NextStep:
+    if _request.of_command(group["first"]) is None:
+        return _manual_step(group)
+    name = _text.join_names(group["nodes"])
+    return NextStep(f"The leader {name} is not on the nodes' commit. Run this on {name}", group["first"])
 
 
 def _continuation(why: str, command: Command, waits: bool = False) -> NextStep:
@@ -341,9 +351,7 @@ class _OpenFindings:
         self.manual = [
             group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
         ]
-        self.outdated_leader = next(
-            (group for group in self.groups if group["cause_name"] == "REVISION_SKEW.leader_differs"), None
-        )
+        self.outdated_leader = next((group for group in self.groups if group["cause_name"] in _OUTDATED_LEADER), None)
         unprotected = [group for group in self.groups if group["code"] == "UNPROTECTED"]
         self.protected_in_place = [group for group in unprotected if group["cause_name"] == "UNPROTECTED.no_keeper"]
         self.protected_by_run = [group for group in unprotected if group not in self.protected_in_place]

@@ -183,6 +183,8 @@ class Cluster:
         self.mac_is_up, self.last_leader, self.mac_leads = True, leader, leader == MAC
         # Whether the operator's file is the one that the Mac's orchestrator uses.
         self.mac_gossips = False
+        # The Mac, if it is the controller.
+        self.mac = None
         self._real_root = os.open("/", os.O_RDONLY)
         self._replacements = [*self._clock(), *self._network(), *self._processes(), *self._keeper()]
         mac = f"  {MAC}:\n    ssh_host: {healthy.address(len(NODES))}\n"
@@ -329,7 +331,9 @@ class Cluster:
     # --- the network ---
 
     def _target(self, address):
-        return self.current.name if address == "127.0.0.1:8770" else ADDRESSES[address]
+        if address != "127.0.0.1:8770":
+            return ADDRESSES[address]
+        return self.current.name if self.current else MAC
 
     def _connect(self, address, timeout, keep=False):
         name = self._target(address)
@@ -349,7 +353,9 @@ class Cluster:
             return None, None, self._connect(address, 0)[0].error or f"{address}: timed out", None
         if path == "/loops/status":
             return 200, self.listener(name).work.status(), None, self.now
-        if path == "/election/reset":
+        if path == "/election/reset" and name == MAC:
+            self.mac_leads = self.mac.insists
+        elif path == "/election/reset":
             self.machines[name].is_forced = False
         elif method == "POST":
             return 404, {}, f"{address}: responded with status 404", self.now
@@ -362,8 +368,10 @@ class Cluster:
             if name == MAC:
                 with self.confined_to(None):
                     body["config_version"] = {"timestamp": self.hosts_file.stat().st_mtime}
+                body["self"] = {"version": f"main@{self.mac.commit[:9]}"} if self.mac else {}
         else:
-            started = self.EPOCH if name == MAC else self.listener(name).started
+            process = self.mac if name == MAC else self.listener(name)
+            started = process.started if process else self.EPOCH
             body.update(healthy=True, timestamp=self.now, uptime_seconds=self.now - started)
         return 200, body, None, self.now
 

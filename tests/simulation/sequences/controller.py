@@ -9,6 +9,7 @@ knows just the keywords that the playbooks use.
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import copy
 import functools
@@ -37,7 +38,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._settings impor
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _later_runs, _schedulers
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _added_settings, _tags
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, NODES, replaced
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC, NODES, replaced
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NotSimulated
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -174,9 +175,12 @@ class Run:
         common.update(p2p_reports_directory=str(self.reports), p2p_lease_path=str(cluster.folder / "lease"))
         common.update(ansible_run_tags=command.tags or ("all",), ansible_skip_tags=command.skip_tags)
         common.update(ansible_check_mode=command.check, ansible_limit=",".join(command.limit), **command.variables)
+        if MAC in command.limit:
+            # The lookup `run_hosts` does this.
+            common["__p2p_limited_to"], self.hosts = list(command.limit), self.hosts or list(NODES)
         self.hostvars = HostVars(self, {name: {**common, "inventory_hostname": name} for name in NODES})
         self.defaults = {**load("roles/p2p/defaults/main.yml"), **_as_variables(load("roles/p2p/vars/main.yml"))}
-        self.defaults.update(omit=OMIT, hostvars=self.hostvars, groups={"p2p": list(NODES), "all": list(NODES)})
+        self.defaults.update(omit=OMIT, hostvars=self.hostvars, groups={"p2p": list(NODES), "all": [*NODES, MAC]})
         self.defaults.update(ansible_play_batch=self.hosts, ansible_play_hosts_all=self.hosts)
         self.loader, self.play, self.active = DataLoader(), None, []
 
@@ -304,6 +308,9 @@ class Run:
         elif name == "file":
             with self.cluster.confined_to(self.cluster.machines[host]):
                 shutil.rmtree(arguments["path"], ignore_errors=True)
+        elif name == "slurp":
+            path = f"{self.cluster.folder}/{render(task['delegate_to'], variables)}{arguments['src']}"
+            return {"content": base64.b64encode(pathlib.Path(path).read_bytes()).decode()}
         elif name == "copy":
             if not self.command.check:
                 shutil.copyfile(arguments["src"], arguments["dest"])
@@ -382,6 +389,7 @@ class Run:
         name, folder = self.command.playbook, self.command.folder
         playbook = f"ringrift.p2p.{name}" if folder is None else f"{folder}/{name}.yml"
         return [
+            *(self.cluster.mac.replacements() if self.cluster.mac else ()),
             (context, "CLIARGS", {"args": [playbook], "extra_vars": extra_vars}),
             (_later_runs, "repeat", self._repeat_command),
             (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),

@@ -15,9 +15,12 @@ if os.geteuid() != 0:
 
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operator as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 
 PLAY = "ansible-playbook playbooks/"
 TRAINING_SECONDS = 900
+# The Mac has restarted, and the voters have not confirmed it yet.
+MAC_RESTARTED = ("cluster_health", 0, 1)
 FIRST_RESTART = ("orchestrator_service", 0, 3)
 
 
@@ -68,6 +71,68 @@ def set_up_and_lose_a_worker(operator):
     operator.cluster.next_gossip = float("inf")
     operator.cluster.machines["lambda-3"].power_off()
     operator.cluster.sleep(600)
+
+
+def on_the_mac(prepare):
+    def prepare_on_the_mac(operator):
+        Mac(operator.cluster)
+        prepare(operator)
+
+    return prepare_on_the_mac
+
+
+def set_up_and_stop_the_mac(operator):
+    set_up(operator)
+    operator.cluster.mac.unload()
+    operator.cluster.sleep(600)
+
+
+def fail_over_and_let_the_mac_return(operator):
+    set_up_and_stop_the_mac(operator)
+    operator.finish(f"{PLAY}stabilize.yml -e p2p_leader=vultr-1")
+    operator.cluster.mac.load()
+    operator.cluster.sleep(120)
+
+
+def fail_over_and_let_the_mac_follow(operator):
+    fail_over_and_let_the_mac_return(operator)
+    operator.finish(f"{PLAY}restart.yml -l {MAC}")
+
+
+def set_up_and_enable_training(operator):
+    hosts_file = operator.cluster.hosts_file
+    text = hosts_file.read_text()
+    hosts_file.write_text(text.replace("  lambda-3:\n", "  lambda-3:\n    training_enabled: false\n"))
+    os.utime(hosts_file, (operator.cluster.now, operator.cluster.now))
+    set_up(operator)
+    operator.cluster.sleep(600)
+    hosts_file.write_text(text.replace("  lambda-3:\n", "  lambda-3:\n    training_enabled: true\n"))
+    os.utime(hosts_file, (operator.cluster.now, operator.cluster.now))
+
+
+def only_the_mac_has_restarted(leader):
+    def is_fulfilled(operator, before):
+        is_new = operator.cluster.mac.started > operator.cluster.EPOCH
+        return is_new and operator.cluster.leaders() == [leader] and operator.processes() == before
+
+    return is_fulfilled
+
+
+def has_read_the_hosts_file(operator, _before):
+    return operator.cluster.mac.started > operator.cluster.hosts_file.stat().st_mtime
+
+
+def the_mac_runs_main_and_went_last(operator, before):
+    mac, starts = operator.cluster.mac, [process.started for process in operator.cluster.starts]
+    return all_run_main(operator, before) and mac.commit == operator.cluster.newest_commit and mac.started > max(starts)
+
+
+def is_led_by(leader):
+    def is_fulfilled(operator, _before):
+        files = {operator.cluster.hosts_file.read_text(), *map(operator.hosts_file, operator.nodes)}
+        return operator.cluster.leaders() == [leader] and all(f"preferred_leader: {leader}" in text for text in files)
+
+    return is_fulfilled
 
 
 def all_know_of_the_loss(operator, _before):
@@ -138,6 +203,37 @@ TASKS = {
         lambda operator, _before: operator.cluster.leaders() == ["vultr-1"],
         False,
         FIRST_RESTART,
+    ),
+    "restart of the Mac": Task(
+        f"{PLAY}restart.yml -l {MAC}", on_the_mac(set_up), only_the_mac_has_restarted(MAC), False, MAC_RESTARTED
+    ),
+    "start of the Mac": Task(
+        f"{PLAY}setup.yml", on_the_mac(set_up_and_stop_the_mac), only_the_mac_has_restarted(MAC), False, MAC_RESTARTED
+    ),
+    "new role of a GPU": Task(
+        f"{PLAY}setup.yml", on_the_mac(set_up_and_enable_training), has_read_the_hosts_file, False, ("node_info", 3, 0)
+    ),
+    "update with the Mac": Task(f"{PLAY}update.yml", on_the_mac(set_up_and_push), the_mac_runs_main_and_went_last),
+    "return of the Mac": Task(
+        f"{PLAY}restart.yml -l {MAC}",
+        on_the_mac(fail_over_and_let_the_mac_return),
+        only_the_mac_has_restarted("vultr-1"),
+        False,
+        MAC_RESTARTED,
+    ),
+    "handover from the Mac": Task(
+        f"{PLAY}stabilize.yml -e p2p_leader=vultr-1",
+        on_the_mac(set_up),
+        is_led_by("vultr-1"),
+        False,
+        ("node_info", 3, 0),
+    ),
+    "handover to the Mac": Task(
+        f"{PLAY}stabilize.yml -e p2p_leader={MAC}",
+        on_the_mac(fail_over_and_let_the_mac_follow),
+        is_led_by(MAC),
+        False,
+        ("node_info", 3, 0),
     ),
 }
 

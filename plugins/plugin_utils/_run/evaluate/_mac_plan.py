@@ -269,8 +269,11 @@ class _Decision:
             return obstacle("the nodes have a newer hosts file (HOSTS_FILE_OLDER), so its role is unknown")
         if not (self.hands_over and leader):
             return None
-        if leader != name and not (leader in survey.changeable and _facts.is_upstream(survey.changeable[leader])):
-            return obstacle(f"it would stop leading, but no run can make {leader} take over. Choose another leader")
+        is_ready = leader in survey.changeable and leader in survey.working
+        if leader != name and not (is_ready and _facts.is_upstream(survey.changeable[leader])):
+            return obstacle(
+                f"it would stop leading, but {leader} can't take over now. Repair it, or choose another node"
+            )
         if self.request.leader:
             return None
         effect = f"it would lead beside {self.hands_over}" if leader == name else "the cluster would have no leader"

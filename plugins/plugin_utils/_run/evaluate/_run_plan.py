@@ -210,7 +210,10 @@ def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunP
         run_plan = {**run_plan, "former_preference": survey.former_preference}
     # A run that repeats an interrupted one finds the edit already made.
     has_edits = any(run_plan[key] for key in ("edits", "misspelt", "listed", "preferred_leader"))
-    has_edits = has_edits or bool(survey.settings["p2p_gone"])
+    # So does the run that finishes a change of leader that has begun on a Mac.
+    has_edits = has_edits or bool(
+        survey.settings["p2p_gone"] or (survey.settings["p2p_leader"] and survey.is_leader_edited)
+    )
     observations = (survey.observations[name] for name in chosen.work.configure)
     adds_machine = any(
         not (item["written"]["generation"] or item["service"]["installed"] or item["processes"])

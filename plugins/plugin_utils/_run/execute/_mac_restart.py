@@ -119,6 +119,9 @@ class _Restart:
             self._start(self.order["stable_for"], checks_role=True)
         except OSError as exc:
             raise OSError(f"{str(exc).rstrip('.')}. {self._recover()}") from exc
+        if self.plan["hands_over"]:
+            # Gossip may spread the new leader's name now that the Mac has its role.
+            os.utime(_local_mac.hosts_file_of(self.agent))
         head = checkout.head if checkout else None
         self.done += [edit.description for edit in edits]
         self.done += _mac_plan.steps({**self.plan, "head": head, "pid": self.plan["pid"] if was_running else None})

@@ -11,13 +11,11 @@ import pathlib
 import re
 import subprocess
 import tempfile
-import time
 
 from ....module_utils._node import files
+from ..._base import _launchd
 from ._schedule import LABEL, Controller
 
-# launchd gives a running job 20 s to exit, and keeps its label until then.
-UNLOAD_SECONDS = 30
 TIMEOUT = 60.0
 
 
@@ -58,19 +56,16 @@ class Agent:
     def __init__(self, controller: Controller) -> None:
         self.path = pathlib.Path(controller.home, "Library", "LaunchAgents", f"{LABEL}.plist")
         self.content = self.path.read_bytes() if self.path.exists() else b""
-        self._domain = f"gui/{controller.uid}"
+        self._service = _launchd.Service(LABEL, str(self.path))
 
     def is_loaded(self) -> bool:
         """Return whether launchd knows the agent."""
-        with contextlib.suppress(OSError):
-            _run("launchctl", "print", f"{self._domain}/{LABEL}")
-            return True
-        return False
+        return self._service.status() is not None
 
     def replace(self, content: bytes) -> None:
         """Install and load this content. If launchd refuses it, restore the previous agent."""
         if self.is_loaded():
-            self._unload()
+            self._service.unload()
         try:
             self._load(content)
         except OSError as exc:
@@ -79,29 +74,10 @@ class Agent:
             state = "The previous check stays scheduled" if self.is_loaded() else "No check is scheduled"
             raise OSError(f"{exc}. {state}. launchd needs you to be logged in at this Mac's screen.") from None
 
-    def _unload(self) -> None:
-        reason = "it is still running"
-        try:
-            _run("launchctl", "bootout", f"{self._domain}/{LABEL}")
-        except OSError as exc:
-            # It also fails while the job is exiting.
-            reason = str(exc)
-        for _second in range(UNLOAD_SECONDS):
-            if not self.is_loaded():
-                return
-            time.sleep(1)
-        raise OSError(f"The previous agent was not unloaded within {UNLOAD_SECONDS} s: {reason}. Run this again.")
-
     def _load(self, content: bytes) -> None:
         if not content:
             self.path.unlink(missing_ok=True)
             return
         os.makedirs(self.path.parent, exist_ok=True)
         files.write(str(self.path), content, 0o644)
-        # The label can stay taken for a moment after launchd has stopped listing it.
-        for delay in (1, 2, 4):
-            with contextlib.suppress(OSError):
-                _run("launchctl", "bootstrap", self._domain, str(self.path))
-                return
-            time.sleep(delay)
-        _run("launchctl", "bootstrap", self._domain, str(self.path))
+        self._service.load()

@@ -50,7 +50,7 @@ class LocalMac(t.NamedTuple):
 
     pid: int | None
     jobs: list[HarmedWork]
-    # The orchestrators of the same node that its agent has not started.
+    # The orchestrators with its name or its port that its agent has not started.
     strays: list[int]
     # Its process has started with the commit that is checked out. Only an update checks that.
     runs_checkout: bool
@@ -69,7 +69,7 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
         process.pid
         for process in processes
         if process not in own and command.is_listed_orchestrator(process.line)
-        if invocation.parse_options(process.line.split())["node_id"] in (None, host["name"])
+        if _competes(invocation.parse_options(process.line.split()), host)
     ]
     pid, started_at = (own[0].pid, time.time() - own[0].seconds) if own else (None, None)
     checkout = read_checkout(agent.service_folder, commit, revision) if commit else None
@@ -81,6 +81,11 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
         bool(started_at and _has_changed(hosts_file_of(agent), started_at)),
         checkout,
     )
+
+
+def _competes(options: invocation.OrchestratorOptions, host: Host) -> bool:
+    """Return whether an orchestrator has the entry's name or its port."""
+    return options["node_id"] == host["name"] or (options["port"] or command.DEFAULT_PORT) == host["port"]
 
 
 def _runs_checkout(agent: Agent, port: int, checkout: Checkout, started_at: float) -> bool:

@@ -354,9 +354,16 @@ def rendered_variable(action: ActionBase, state: RunState, hosts: t.Iterable[str
 class NodeSettingsReader:
     """Reads the operator's settings for a node, and renders them with that node's variables."""
 
-    def __init__(self, action: ActionBase, task_vars: Variables, generated_secrets: t.Mapping[str, str]) -> None:
+    def __init__(
+        self,
+        action: ActionBase,
+        task_vars: Variables,
+        generated_secrets: t.Mapping[str, str],
+        overrides: Variables | None = None,
+    ) -> None:
         """Prepare the reader. `generated_secrets` are used for secrets that the operator has not set."""
         self._task, self._loader, self._generated_secrets = action._task, action._loader, generated_secrets
+        self._overrides = overrides or {}
         hostvars = task_vars["hostvars"]
         self._inventory, self._manager = hostvars._inventory, hostvars._variable_manager
         # The cluster, marked so that it is never templated. It is large, so it is converted only once.
@@ -390,6 +397,7 @@ class NodeSettingsReader:
             except AnsibleError as exc:
                 render_errors.append(f"{option} can't be rendered: {exc}")
                 del values[option]
+        values.update(self._overrides)
         if self._skips_restarts:
             values["orchestrator_restart"] = False
         for option in values.keys() - templates:

@@ -63,7 +63,7 @@ def test_the_other_workers_get_the_same_repairs():
     assert _next_step.next_step(report).command == f"{PLAYBOOK}stabilize --skip-tags restart"
 
 
-@pytest.mark.parametrize(("is_down", "advice"), [(True, "Runs do not manage"), (False, "nothing")])
+@pytest.mark.parametrize(("is_down", "advice"), [(True, "Only a run on"), (False, "nothing")])
 def test_an_unmanaged_node_that_is_down_comes_before_its_dead_seed(is_down, advice):
     name, cluster = cases.names(22)[-1], cases.cluster(22)
     cluster["hosts"][name]["provider"] = "mac"

@@ -9,6 +9,7 @@ import os
 import plistlib
 import subprocess
 import sys
+import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _schedule, _schedule_trial, _schedulers
@@ -87,7 +88,7 @@ def test_a_crontab_that_cannot_be_read_is_not_taken_for_empty(tmp_path, monkeypa
 
 def test_an_agent_stays_loaded_when_launchd_is_slow_or_refuses(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
-    monkeypatch.setattr(_schedulers.time, "sleep", lambda _seconds: None)
+    monkeypatch.setattr(time, "sleep", lambda _seconds: None)
     program(tmp_path / "launchctl", LAUNCHCTL)
     for content in (b"first", b"second"):
         _schedulers.Agent(controller(tmp_path)).replace(content)

@@ -1,0 +1,95 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Mac of a simulated cluster, as the controller. Its files are real; launchd, `ps` and git are not."""
+
+from __future__ import annotations
+
+import os
+import plistlib
+import shutil
+
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _mac_code, _mac_restart
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _local_logs, _local_mac, _local_processes
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
+
+ARGUMENTS = ["/usr/bin/python3", "scripts/p2p_orchestrator.py", "--node-id", MAC]
+STOP_SECONDS = 8
+
+
+class Mac:
+    """Runs the orchestrator in the operator's checkout, so both use the same hosts file."""
+
+    def __init__(self, cluster):
+        self.cluster, self.home = cluster, cluster.folder / "home"
+        self.hosts_file = self.home / "ai-service/config/distributed_hosts.yaml"
+        self.plist = self.home / "Library/LaunchAgents/com.ringrift.p2p.plist"
+        for path in (self.hosts_file, self.plist):
+            path.parent.mkdir(parents=True)
+        self.hosts_file.symlink_to(cluster.hosts_file)
+        agent = {"Label": self.plist.stem, "ProgramArguments": ARGUMENTS, "WorkingDirectory": f"{self.home}/ai-service"}
+        self.plist.write_bytes(plistlib.dumps({**agent, "EnvironmentVariables": {"RINGRIFT_IS_COORDINATOR": "true"}}))
+        os.utime(self.plist, (cluster.EPOCH, cluster.EPOCH))
+        # The commit of the checkout, its uncommitted edits, and the command lines of the orchestrator's jobs.
+        self.head, self.has_edits, self.jobs = cluster.newest_commit, False, []
+        self.load()
+        self.started = cluster.EPOCH
+        cluster.mac, cluster.mac_gossips = self, True
+
+    def keep_own_hosts_file(self):
+        """Give the Mac a copy, as if the following runs were those of another controller."""
+        self.hosts_file.unlink()
+        shutil.copy2(self.cluster.hosts_file, self.hosts_file)
+        self.cluster.mac_gossips = False
+
+    def load(self):
+        self.variables = plistlib.loads(self.plist.read_bytes())["EnvironmentVariables"]
+        self._start()
+
+    def unload(self):
+        self.cluster.mac_is_up, self.variables, self.pid = False, None, None
+        self.cluster.sleep(STOP_SECONDS)
+
+    def kickstart(self):
+        self.cluster.mac_is_up = False
+        self.cluster.sleep(STOP_SECONDS)
+        self._start()
+
+    def _start(self):
+        cluster = self.cluster
+        self.pid, self.started, self.commit, self.jobs = next(cluster.pids), cluster.now, self.head, []
+        is_preferred = f"preferred_leader: {MAC}" in self.hosts_file.read_text()
+        self.insists = is_preferred or self.variables["RINGRIFT_IS_COORDINATOR"] == "true"
+        cluster.mac_is_up, cluster.mac_leads = True, cluster.mac_leads or self.insists
+
+    def _status(self):
+        return None if self.variables is None else _launchd.Status(self.pid, self.variables)
+
+    def _listing(self):
+        lines = [(self.pid, 1, " ".join(ARGUMENTS)), *((2, self.pid, job) for job in self.jobs)] if self.pid else []
+        seconds = self.cluster.now - self.started
+        return [_local_processes.Process(pid, parent, seconds, line) for pid, parent, line in lines]
+
+    def _checkout(self, folder, commit, _revision):
+        # A commit ends with its number.
+        position = "same" if commit == self.head else "behind" if commit[-4:] > self.head[-4:] else "ahead"
+        return _local_mac.Checkout(folder, self.head, "main", "main", self.has_edits, position)
+
+    def replacements(self):
+        expand = os.path.expanduser
+        return [
+            (os.path, "expanduser", lambda path: str(self.home) if path == "~" else expand(path)),
+            (_launchd.Service, "status", lambda _service: self._status()),
+            (_launchd.Service, "restart", lambda _service: self.kickstart()),
+            (_launchd.Service, "unload", lambda _service: self.unload()),
+            (_launchd.Service, "load", lambda _service: self.load()),
+            (_local_logs, "read", lambda _home: {MAC: LocalLog(self.cluster.now, is_running=bool(self.pid))}),
+            (_local_processes, "listing", self._listing),
+            (_local_mac, "_require_own_address", lambda _host: None),
+            (_local_mac, "read_checkout", self._checkout),
+            (_mac_code, "fast_forward", lambda _folder, commit: setattr(self, "head", commit)),
+            (_mac_code, "check_imports", lambda _agent: None),
+            (_mac_restart, "run_detached", _mac_restart.run),
+        ]

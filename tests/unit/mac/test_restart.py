@@ -1,0 +1,246 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The restart of the Mac, with real processes and a real checkout."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _mac_restart
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _local_mac, _local_processes
+from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import TOKEN, VARIABLE, library, wait_until
+
+pytestmark = pytest.mark.slow
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+MODIFIED = 1.5e9
+
+
+def order(mac, leader=None, commit=None, policy="restart", hands_over=None):
+    leader = leader or mac.name
+    plan = {"pid": 1, "port": mac.port, "leader": leader, "hands_over": hands_over, "commit": commit}
+    return {
+        "name": mac.name,
+        "plan": {**plan, "revision": "main", "hosts_source": {"modified": MODIFIED}},
+        "hosts_content": f"preferred_leader: {leader}\n",
+        "policy": policy,
+        "run_id": "run",
+        "lock": str(mac.home / "lock"),
+        "timeout": 30,
+        "stable_for": 2,
+    }
+
+
+def restart(mac, **options):
+    return _mac_restart.run_detached(order(mac, **options))
+
+
+def observe(mac, address="127.0.0.1", name=None, commit=None):
+    host = {"name": name or mac.name, "ssh_host": address, "tailscale_address": None, "port": mac.port}
+    return _local_mac.observe(host, commit, "main")
+
+
+def test_a_restart_only_kickstarts_an_unchanged_agent(mac):
+    before, plist = mac.log_in(), mac.plist.read_bytes()
+    assert not restart(mac).get("failed")
+    assert mac.health()["pid"] != before
+    assert mac.calls() == ["kickstart"]
+    assert mac.plist.read_bytes() == plist
+
+
+def test_an_agent_that_is_not_loaded_is_started(mac):
+    assert restart(mac)["done"][-1].startswith("started")
+    assert mac.health()["role"] == "leader"
+
+
+def test_an_agent_that_the_operator_has_edited_is_reloaded(mac):
+    mac.log_in()
+    mac.write_agent(RINGRIFT_CLUSTER_HEALING_ENABLED="0")
+    assert not restart(mac).get("failed")
+    assert mac.service.status().environment["RINGRIFT_CLUSTER_HEALING_ENABLED"] == "0"
+
+
+def test_a_second_leader_steps_down_and_can_lead_again(mac):
+    mac.write_agent(**{VARIABLE: "true"})
+    mac.log_in()
+    plist = mac.plist.read_bytes()
+    assert not restart(mac, leader="hetzner-1").get("failed")
+    assert (mac.health()["role"], mac.variable()) == ("follower", "")
+    assert mac.calls()[:2] == ["bootout", "bootstrap"]
+    assert pathlib.Path(f"{mac.plist}.run~").read_bytes() == plist
+    assert mac.plist.stat().st_mode & 0o777 == 0o600
+    assert (mac.hosts_file.read_text(), mac.hosts_file.stat().st_mtime) == ("preferred_leader: hetzner-1\n", MODIFIED)
+    assert not restart(mac).get("failed")
+    assert (mac.health()["role"], mac.variable()) == ("leader", "true")
+
+
+def test_a_newer_hosts_file_with_another_leader_is_not_overwritten(mac):
+    before = mac.log_in()
+    mac.hosts_file.touch()
+    assert "is newer" in restart(mac, leader="hetzner-1")["msg"]
+    assert mac.name in mac.hosts_file.read_text()
+    assert mac.health()["pid"] == before
+
+
+def test_the_previous_agent_is_loaded_if_launchd_refuses_the_new_one(mac):
+    mac.write_agent(**{VARIABLE: "true"})
+    mac.log_in()
+    mac.before_each_call('[ $1 != bootstrap ] || grep -q ">true<" "$3" || { echo "Bootstrap failed: 5" >&2; exit 5; }')
+    assert "Bootstrap failed: 5" in restart(mac, leader="hetzner-1")["msg"]
+    assert (mac.health()["role"], mac.variable()) == ("leader", "true")
+
+
+def test_the_agent_is_loaded_although_the_run_is_killed_between_unload_and_load(mac):
+    before = mac.log_in()
+    program = f"import {_mac_restart.__name__} as restart; restart.run_detached({order(mac, 'hetzner-1')!r})"
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / "playbooks/collections")}
+    with subprocess.Popen([sys.executable, "-c", program], env=environment, start_new_session=True) as run:
+        wait_until(lambda: "bootout" in mac.calls())
+        os.killpg(run.pid, signal.SIGKILL)
+    assert "still restarting" in restart(mac)["obstacle"]["detail"]
+    wait_until(lambda: mac.health().get("role") == "follower")
+    assert mac.health()["pid"] != before
+
+
+def test_a_job_that_has_started_since_the_plan_prevents_the_restart(mac):
+    before = mac.log_in()
+    mac.health("/train", b"{}")
+    result = restart(mac, commit=mac.push(library("second")), policy="keep_trainings")
+    assert "training" in result["obstacle"]["detail"]
+    assert (mac.health()["pid"], mac.head()) == (before, mac.first_commit)
+
+
+def test_an_update_fetches_and_runs_the_commit_of_the_nodes(mac):
+    mac.log_in()
+    commit = mac.push(library("second"))
+    mac.push(library("third"))
+    (mac.folder / "notes.txt").write_text("untracked")
+    assert not restart(mac, commit=commit).get("failed")
+    assert (mac.health()["code"], mac.head(), mac.git("branch", "--show-current")) == ("second", commit, "main")
+    assert observe(mac, commit=commit).runs_checkout
+
+
+def test_a_checkout_that_has_moved_since_the_start_does_not_count_as_running(mac):
+    mac.log_in()
+    commit = mac.push(library("second"))
+    time.sleep(2)
+    mac.git("pull", "-q")
+    assert not observe(mac, commit=commit).runs_checkout
+
+
+def test_code_that_does_not_import_stops_nothing(mac):
+    before = mac.log_in()
+    result = restart(mac, commit=mac.push("import only_in_newer_pythons"))
+    assert "No module named 'only_in_newer_pythons'" in result["msg"]
+    assert (mac.health()["pid"], mac.head(), mac.calls()) == (before, mac.first_commit, [])
+
+
+@pytest.mark.parametrize("delay", [0, 1.5], ids=["at once", "after responding"])
+def test_a_commit_that_crashes_is_undone_and_its_error_is_quoted(mac, delay):
+    mac.log_in()
+    crash = "print('ValueError: no such device', file=sys.stderr, flush=True), os._exit(1)"
+    start = f"import os, sys, threading; threading.Timer({delay}, lambda: ({crash})).start()"
+    result = restart(mac, commit=mac.push(library("second", start)))
+    assert "ValueError: no such device" in result["msg"]
+    assert (mac.health()["code"], mac.head()) == ("first", mac.first_commit)
+
+
+def test_a_quoted_error_has_no_secret(mac):
+    mac.write_agent(RINGRIFT_CLUSTER_AUTH_TOKEN=TOKEN)
+    message = restart(mac, commit=mac.push(f"raise ValueError('cannot use {TOKEN}')"))["msg"]
+    assert "ValueError: cannot use" in message
+    assert TOKEN not in message
+
+
+def edit(mac):
+    (mac.folder / "scripts/library.py").write_text(library("edited"))
+
+
+def commit_own_work(mac):
+    edit(mac)
+    mac.git("commit", "-qam", "Own work")
+
+
+@pytest.mark.parametrize(
+    ("work", "detail"),
+    [
+        (edit, "uncommitted edits"),
+        (commit_own_work, "commits that they lack"),
+        (lambda mac: mac.git("switch", "-qc", "idea"), "the branch idea"),
+        (lambda mac: mac.git("switch", "-q", "--detach"), "no branch"),
+    ],
+)
+def test_the_operators_work_is_never_touched(mac, work, detail):
+    work(mac)
+    before = mac.head(), mac.git("diff")
+    assert detail in restart(mac, commit=mac.push(library("second")))["obstacle"]["detail"]
+    assert (mac.head(), mac.git("diff")) == before
+    assert not mac.calls()
+
+
+def test_the_advice_for_a_checkout_that_is_ahead_leads_to_the_nodes_code(mac):
+    assert not restart(mac, commit=mac.push(library("second"))).get("failed")
+    _advice, command, _effect = restart(mac, commit=mac.first_commit)["obstacle"]["step"]
+    subprocess.run(command, shell=True, check=True, capture_output=True)
+    assert not restart(mac, commit=mac.first_commit).get("failed")
+    assert mac.health()["code"] == "first"
+
+
+def test_another_machine_is_recognized_by_its_agent_or_by_its_address(mac):
+    assert observe(mac).pid is None
+    with pytest.raises(_local_mac.Elsewhere, match="no agent"):
+        observe(mac, name="mac-studio")
+    # The address is only bound, and never dialled.
+    with pytest.raises(_local_mac.Elsewhere, match="no address"):
+        observe(mac, address="192.0.2.1")
+
+
+def test_an_orchestrator_that_was_started_by_hand_is_found(mac):
+    command = [sys.executable, "-B", "scripts/p2p_orchestrator.py", "--node-id", mac.name, "--port", str(mac.port)]
+    with subprocess.Popen(command, cwd=mac.folder) as process:
+        try:
+            wait_until(mac.health)
+            assert observe(mac).strays == [process.pid]
+        finally:
+            process.kill()
+
+
+def test_only_what_a_restart_kills_is_a_job():
+    python = "/Library/Frameworks/Python.framework/Resources/Python.app/Contents/MacOS/Python"
+    processes = [
+        _local_processes.Process(*fields)
+        for fields in (
+            (10, 1, 900, f"{python} scripts/p2p_orchestrator.py --node-id mac"),
+            (11, 10, 800, f"{python} scripts/run_gpu_selfplay.py"),
+            (12, 11, 800, f"{python} -c from multiprocessing.spawn import spawn_main"),
+            (13, 10, 20, "rsync -a models node:models"),
+            (14, 10, 60, "/usr/bin/sqlite3 games.db vacuum"),
+            (20, 1, 700, f"{python} scripts/train.py"),
+            (21, 1, 5, f"{python} /Users/ada/bin/ansible-playbook update.yml -e p2p_busy=keep_trainings"),
+            (30, 1, 900, "/bin/zsh"),
+            (31, 30, 700, f"{python} scripts/train.py"),
+        )
+    ]
+    assert [job["kind"] for job in _local_processes.jobs(10, processes)] == ["selfplay", "other", "training"]
+
+
+@pytest.mark.parametrize("is_loaded", [True, False])
+def test_the_command_for_a_mac_without_the_collection_checks_its_machine_and_its_result(mac, is_loaded):
+    (line,) = re.findall(r"^sh -c .*launchctl.*$", (ROOT / "docs/outages.md").read_text("utf-8"), re.MULTILINE)
+    mac.write(mac.launchctl.with_name("ifconfig"), "#!/bin/sh\necho '\tinet 100.64.0.10 netmask 0xffffffff'")
+
+    def paste(name, address):
+        command = line.replace("<mac>", name).replace("<address>", address).replace("8770", str(mac.port))
+        return subprocess.run(["bash", "-c", command], capture_output=True, check=False).returncode
+
+    before = mac.log_in() if is_loaded else None
+    assert (paste("mac-studio", "100.64.0.10"), paste(mac.name, "100.64.0.1"), mac.calls()) == (1, 1, [])
+    assert paste(mac.name, "100.64.0.10") == 0
+    assert mac.health()["pid"] != before

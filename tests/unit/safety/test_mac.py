@@ -1,0 +1,192 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Mac gets the care of any other node. The playbooks run on a simulated cluster whose controller is that Mac."""
+
+from __future__ import annotations
+
+import os
+
+import pytest
+
+if os.geteuid() != 0:
+    pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
+
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _evaluation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import operator as simulation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, MAC
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
+
+pytestmark = pytest.mark.slow
+PLAY = "ansible-playbook playbooks/"
+RESTART, UPDATE = f"{PLAY}restart.yml -l {MAC}", f"{PLAY}update.yml"
+
+
+@pytest.fixture
+def operator():
+    with simulation.at_work() as operator:
+        yield operator
+
+
+@pytest.fixture
+def mac(operator):
+    mac = Mac(operator.cluster)
+    operator.finish(f"{PLAY}setup.yml")
+    return mac
+
+
+def is_untouched(mac):
+    return mac.started == mac.cluster.EPOCH and mac.head == mac.commit
+
+
+def outcome(run):
+    return run.report["result"]["status"], run.report["next"]["command"]
+
+
+def test_a_preview_shows_the_step_and_the_trainings_at_risk(operator, mac):
+    operator.start_training("lambda-3")
+    lines = operator.type(f"{RESTART} --check").plan_lines
+    assert lines[0] == f"plan     restart {MAC} as the leader, as requested"
+    assert lines[1].startswith("at risk  lambda-3: a training")
+    assert is_untouched(mac)
+
+
+def test_another_controller_refuses_and_says_where_to_run_it(operator):
+    before, run = operator.processes(), operator.type(RESTART)
+    assert outcome(run) == ("refused", RESTART), operator.transcript()
+    assert f"Run this in a terminal on {MAC}" in run.report["next"]["why"]
+    assert operator.processes() == before
+
+
+def test_a_pause_is_respected(operator, mac):
+    operator.type(f"{PLAY}pause.yml -e p2p_pause_reason=test")
+    assert outcome(operator.type(RESTART))[0] == "refused", operator.transcript()
+    assert is_untouched(mac)
+
+
+def test_the_leases_are_held_during_the_restart(operator, mac):
+    calls = [(module, result.get("held")) for _node, module, result in operator.type(RESTART).calls]
+    confirmation = [module for module, _held in calls].index("cluster_health")
+    assert calls[:confirmation].count(("restart_lease", True)) == 1 + len(operator.voters)
+    assert ("restart_lease", False) not in calls[:confirmation]
+
+
+def test_only_jobs_that_the_operator_gives_up_are_killed(operator, mac):
+    mac.jobs = ["python3 scripts/train.py"]
+    assert "1 training" in "".join(operator.type(f"{RESTART} -e p2p_busy_wait=6h").screen)
+    assert is_untouched(mac)
+    assert outcome(operator.type(f"{RESTART} -e p2p_busy=restart"))[0] == "done", operator.transcript()
+
+
+def test_a_broken_node_is_not_repaired_by_a_run_on_the_mac_alone(operator, mac):
+    with operator.cluster.machines["lambda-3"].entered():
+        operator.cluster.machines["lambda-3"].service.systemctl("stop")
+    operator.cluster.sleep(300)
+    before = operator.processes()
+    assert outcome(operator.type(RESTART))[0] == "done", operator.transcript()
+    assert operator.processes() == before
+
+
+def test_a_failed_evaluation_does_not_widen_the_request(operator, mac, monkeypatch):
+    monkeypatch.delattr(_evaluation, "survey")
+    run = operator.type(RESTART)
+    assert is_untouched(mac)
+    assert list(run.report["run"]["progress"]["remaining"]) == [MAC]
+
+
+@pytest.mark.parametrize(
+    "line", ["stabilize.yml -e orchestrator_update=true", "stabilize.yml -e p2p_force_restart=true"]
+)
+def test_a_released_playbook_never_changes_the_mac(operator, mac, line):
+    operator.push()
+    run = operator.type(PLAY + line)
+    assert is_untouched(mac)
+    assert outcome(run)[1] == (f"{UPDATE} -l {MAC}" if "update" in line else None), operator.transcript()
+
+
+def test_a_long_wait_never_restarts_the_mac(operator, mac):
+    commit = operator.push()
+    operator.start_training("lambda-3", 900)
+    run = operator.type(f"{UPDATE} -e p2p_busy_wait=6h")
+    assert operator.on(commit) == list(operator.nodes)
+    assert is_untouched(mac)
+    assert outcome(run) == ("unfinished", f"{UPDATE} -e orchestrator_revision={commit[:7]}"), operator.transcript()
+    assert outcome(operator.follow(run)) == ("done", None)
+    assert mac.commit == commit
+
+
+def test_a_commit_that_fails_on_a_node_never_reaches_the_mac(operator, mac):
+    operator.push(BAD_COMMIT)
+    assert outcome(operator.type(UPDATE))[0] == "failed"
+    assert is_untouched(mac)
+
+
+def test_an_update_with_another_limit_leaves_the_mac_alone(operator, mac):
+    operator.push()
+    operator.type(f"{UPDATE} -l lambda-3")
+    assert is_untouched(mac)
+
+
+def test_edits_in_the_checkout_only_hold_up_the_mac(operator, mac):
+    commit, mac.has_edits = operator.push(), True
+    status, command = outcome(operator.type(UPDATE))
+    assert (status, command.split()[-1]) == ("unfinished", "status"), operator.transcript()
+    assert operator.on(commit) == list(operator.nodes)
+    assert is_untouched(mac)
+
+
+def test_an_update_of_the_mac_alone_leads_to_the_commit_that_the_nodes_run(operator, mac):
+    commit = operator.push()
+    operator.type(f"{PLAY}stabilize.yml -e orchestrator_update=true")
+    operator.push()
+    assert outcome(operator.type(f"{UPDATE} -l {MAC}")) == ("done", None), operator.transcript()
+    assert mac.commit == commit
+
+
+def test_a_second_update_has_nothing_to_do(operator, mac):
+    operator.push()
+    operator.finish(UPDATE)
+    assert not operator.type(UPDATE).report["changes"]
+
+
+def test_after_a_rollback_next_leads_to_the_nodes_commit(operator, mac):
+    first = mac.head
+    operator.push()
+    undo, pid = operator.type(UPDATE).undo, mac.pid
+    assert outcome(operator.finish(undo))[1].endswith(f"switch --detach {first[:7]}"), operator.transcript()
+    assert mac.pid == pid
+
+
+@pytest.mark.parametrize("is_running", [True, False])
+def test_a_mac_with_an_outdated_hosts_file_gets_its_role_from_the_voters(operator, mac, is_running):
+    cluster = operator.cluster
+    mac.keep_own_hosts_file()
+    mac.unload()
+    cluster.sleep(600)
+    operator.finish(f"{PLAY}stabilize.yml -e p2p_leader=vultr-1")
+    current = cluster.hosts_file.read_text()
+    mac.hosts_file.replace(cluster.hosts_file)
+    mac.hosts_file.symlink_to(cluster.hosts_file)
+    if is_running:
+        mac.load()
+    cluster.sleep(120)
+    assert outcome(operator.type(RESTART))[0] == "done", operator.transcript()
+    assert (cluster.leaders(), cluster.hosts_file.read_text()) == (["vultr-1"], current)
+
+
+def test_an_edit_of_the_preferred_leader_does_not_leave_the_cluster_without_one(operator, mac):
+    hosts_file = operator.cluster.hosts_file
+    hosts_file.write_text(hosts_file.read_text().replace(f"leader: {MAC}", "leader: vultr-1"))
+    os.utime(hosts_file, (operator.cluster.now, operator.cluster.now))
+    run = operator.type(RESTART)
+    assert outcome(run) == ("refused", f"{RESTART} -e p2p_leader=vultr-1"), operator.transcript()
+    assert is_untouched(mac)
+    operator.follow(run)
+    assert operator.cluster.leaders() == ["vultr-1"], operator.transcript()
+
+
+def test_the_mac_does_not_step_down_for_a_node_that_cannot_take_over(operator, mac):
+    operator.cluster.machines["vultr-1"].power_off()
+    operator.cluster.sleep(300)
+    assert outcome(operator.type(f"{RESTART} -e p2p_leader=vultr-1"))[0] == "refused", operator.transcript()
+    assert is_untouched(mac)
