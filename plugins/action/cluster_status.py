@@ -12,7 +12,7 @@ from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._report import _report_files
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.inputs import _inputs, _quick_status, _task_context
+from ..plugin_utils._run.inputs import _command_line, _inputs, _quick_status, _task_context
 
 
 class ActionModule(_task_context.RunAction):
@@ -25,7 +25,8 @@ class ActionModule(_task_context.RunAction):
         cluster = _inputs.read_cluster(_regular_file.read(source), source, settings)
         directory, run_id = _report_files.directory_of(settings), state.setup["run"]["id"]
         earlier = _report_files.newest_report(directory, run_id)
-        lines = _quick_status.lines(cluster, state.setup, state.checks(), time.time(), earlier)
+        status = _quick_status.lines(cluster, state.setup, state.checks(), time.time(), earlier)
+        lines = [_command_line.respelled(line) for line in status]
         try:
             if not self._task.check_mode:
                 _report_files.write_status(directory, run_id, lines)

@@ -494,6 +494,7 @@ def test_a_rollback_restores_the_nodes_and_the_hosts_file(tmp_path):
         (tmp_path / "reports" / run / "report.json").write_text(json.dumps(report))
     nodes.says("restart_lease", {"held": True, "run_id": "r"})
     back = {"changed": True, "previous": "n", "generation": "o", "done": ["rolled back from generation n to o"]}
+    back["done_kinds"] = [{"kind": "files_restored", "subject": None}]
     for number, run in ((5, first), (6, second)):
         nodes.says("node_config", {**back, "runs": [run, run]}, number)
     playbook = ("playbook", str(fake_nodes.ROOT / "playbooks" / "rollback.yml"), "-e", "p2p_timeout=1")
@@ -503,7 +504,7 @@ def test_a_rollback_restores_the_nodes_and_the_hosts_file(tmp_path):
     assert "-# by the run" in done["output"]
     assert file.read_text() != before
     done = nodes.run(*playbook, "--check", "-e", f"p2p_run={first}")
-    assert "restored the previous files of vultr-5\n" in done["output"], done["output"]
+    assert "restored the previous files of nebius-6, vultr-5\n" in done["output"], done["output"]
     nodes.run(*playbook)
     assert file.read_text() == before
 

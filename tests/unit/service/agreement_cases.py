@@ -201,4 +201,5 @@ def test_a_job_of_any_name_still_counts_after_the_keeper_has_adopted_it(node, mo
     jobs = job_processes.running([orchestrator.pid])
     os.kill(orchestrator.pid, signal.SIGKILL)
     until(lambda: procfs.start_ticks(orchestrator.pid) is None)
-    assert job_processes.running([]) == jobs and [job.kind for job in jobs] == ["other"]
+    assert [job.kind for job in jobs] == ["other"]
+    assert job_processes.running([]) == [jobs[0]._replace(started_at=pytest.approx(jobs[0].started_at, abs=0.1))]

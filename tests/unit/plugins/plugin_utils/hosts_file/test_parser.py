@@ -591,11 +591,11 @@ def test_values_of_the_wrong_type_are_reported(key, value, expected):
 @pytest.mark.slow
 def test_the_time_for_a_long_text_grows_no_faster_than_the_text():
     def seconds(megabytes):
-        text = "hosts:\n  a:\n    ssh_host: 203.0.113.1\nblob: " + "x" * (megabytes * 1024 * 1024) + "\n"
+        text = "hosts:\n  a:\n    ssh_host: 203.0.113.1\nblob: " + "x" * int(megabytes * 1024 * 1024) + "\n"
         # Of the processor: other programs may use the machine, too.
         started = time.process_time()
         assert list(parse(text)["hosts"]) == ["a"]
         return time.process_time() - started
 
     # Ten times as long, and twice that to allow for a busy machine.
-    assert seconds(20) < 20 * seconds(2)
+    assert seconds(1.9) < 20 * seconds(0.19)

@@ -46,10 +46,10 @@ def test_only_a_severe_cause_of_the_disk_is_blamed_for_a_failed_start(cause):
     assert groups.step_of("NOT_STARTED").why.startswith(cause if CAUSES[cause].severity in SEVERE else start)
 
 
-def two_checks(made, state):
+def two_checks(made, state, count=2):
     """Return the lines that two checks with this report send about problems, and the state afterwards."""
     check, lines = _alerts.check_result(made, _alerts.known_problems(state)), []
-    for _check in range(2):
+    for _check in range(count):
         decision = _alerts.decide(check, state, NOW)
         state = decision.if_delivered
         lines += (decision.text or "").splitlines()
@@ -68,8 +68,10 @@ def stored_by_code(key, was_found=True):
 def assert_second_alerts(first, seconds):
     is_open, is_quiet = with_open(first), with_open()
     for second in set(seconds) - {first}:
-        assert second in "".join(two_checks(report(first, second), is_open)[0]), second
-        assert second in "".join(two_checks(report(first, second, muted=[first]), is_quiet)[0]), second
+        # Missing heartbeats must last longer.
+        count = 3 if "NOT_CONNECTED" in (first, second) else 2
+        assert second in "".join(two_checks(report(first, second), is_open, count)[0]), second
+        assert second in "".join(two_checks(report(first, second, muted=[first]), is_quiet, count)[0]), second
 
 
 @pytest.mark.slow
