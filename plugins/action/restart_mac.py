@@ -17,9 +17,8 @@ from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._report._run_types import MacPlan
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.evaluate import _mac_plan
 from ..plugin_utils._run.execute import _mac_restart
-from ..plugin_utils._run.inputs import _inputs, _task_context
+from ..plugin_utils._run.inputs import _inputs, _local_mac, _task_context
 
 
 class ActionModule(_task_context.RunAction):
@@ -29,10 +28,6 @@ class ActionModule(_task_context.RunAction):
         self.validate_argument_spec({})
         state = RunState.load(task_vars)
         mac, settings = state.mac_turn["plan"], state.setup["settings"]
-        if self._task.check_mode:
-            return {"changed": True, "done": as_data(_mac_plan.steps(mac))}
-        if not state.leases.get("held"):
-            raise AnsibleActionFail("This run holds no lease, so it does not restart the Mac.")
         has_new_code = mac["commit"] is not None
         order: _mac_restart.Order = {
             "name": state.mac_turn["name"],
@@ -44,6 +39,13 @@ class ActionModule(_task_context.RunAction):
             "timeout": settings["p2p_timeout"],
             "stable_for": max(settings["p2p_stable_for"], settings["p2p_soak"] if has_new_code else 0.0),
         }
+        if self._task.check_mode:
+            try:
+                return {"changed": True, "done": as_data(_mac_restart.preview(order))}
+            except (OSError, _local_mac.Elsewhere) as exc:
+                raise AnsibleActionFail(str(exc)) from exc
+        if not state.leases.get("held"):
+            raise AnsibleActionFail("This run holds no lease, so it does not restart the Mac.")
         return dict(as_data(_mac_restart.run_detached(order)))
 
 

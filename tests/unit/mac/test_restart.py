@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import plistlib
 import re
 import signal
 import subprocess
@@ -14,8 +15,13 @@ import sys
 import time
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _mac_restart
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _local_mac, _local_processes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import (
+    _local_agents,
+    _local_mac,
+    _local_processes,
+)
 from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import TOKEN, VARIABLE, library, wait_until
 
 pytestmark = pytest.mark.slow
@@ -79,6 +85,32 @@ def test_a_second_leader_steps_down_and_can_lead_again(mac):
     assert (mac.hosts_file.read_text(), mac.hosts_file.stat().st_mtime) == ("preferred_leader: hetzner-1\n", MODIFIED)
     assert not restart(mac).get("failed")
     assert (mac.health()["role"], mac.variable()) == ("leader", "true")
+
+
+def test_the_watchdog_is_only_reloaded_for_a_new_role(mac):
+    agent = {"Label": f"{mac.service.label}-watchdog", "ProgramArguments": ["/bin/sleep", "600"], "RunAtLoad": True}
+    path = mac.write(mac.plist.with_name(_local_agents.WATCHDOG), plistlib.dumps(agent).decode())
+    watchdog = _launchd.Service(agent["Label"], str(path))
+    watchdog.load()
+    try:
+        before = wait_until(lambda: watchdog.status().pid)
+        assert not restart(mac).get("failed")
+        assert watchdog.status().pid == before
+        assert not restart(mac, leader="hetzner-1").get("failed")
+        assert watchdog.status().pid not in (None, before)
+        assert plistlib.loads(path.read_bytes())["EnvironmentVariables"] == {VARIABLE: ""}
+    finally:
+        watchdog.unload()
+
+
+def test_a_change_of_leader_is_undone_if_the_mac_cannot_take_its_role(mac):
+    mac.log_in()
+    mac.write_agent(RINGRIFT_CLUSTER_AUTH_TOKEN="not-the-token")
+    before = mac.plist.read_bytes(), mac.hosts_file.read_text(), mac.hosts_file.stat().st_mtime
+    result = _mac_restart.run_detached({**order(mac, "hetzner-1", hands_over="hetzner-1"), "timeout": 6})
+    assert "still leads" in result["msg"]
+    assert (mac.plist.read_bytes(), mac.hosts_file.read_text(), mac.hosts_file.stat().st_mtime) == before
+    assert mac.health()["role"] == "leader"
 
 
 def test_a_newer_hosts_file_with_another_leader_is_not_overwritten(mac):
@@ -228,7 +260,7 @@ def test_only_what_a_restart_kills_is_a_job():
             (31, 30, 700, f"{python} scripts/train.py"),
         )
     ]
-    assert [job["kind"] for job in _local_processes.jobs(10, processes)] == ["selfplay", "other", "training"]
+    assert [job["kind"] for job in _local_processes.jobs([10], processes)] == ["selfplay", "other", "training"]
 
 
 @pytest.mark.parametrize("is_loaded", [True, False])

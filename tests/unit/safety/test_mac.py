@@ -170,7 +170,9 @@ def test_a_mac_with_an_outdated_hosts_file_gets_its_role_from_the_voters(operato
     if is_running:
         mac.load()
     cluster.sleep(120)
-    assert outcome(operator.type(RESTART))[0] == "done", operator.transcript()
+    preview, run = operator.type(f"{RESTART} --check"), operator.type(RESTART)
+    assert outcome(run)[0] == "done", operator.transcript()
+    assert preview.report["changes"] == run.report["changes"]
     assert (cluster.leaders(), cluster.hosts_file.read_text()) == (["vultr-1"], current)
 
 

@@ -102,11 +102,7 @@ def turn(state: RunState, has_failures: bool) -> MacTurn:
     if name is None or has_failures or is_unverified or state.stopped or state.plan.get("refusals"):
         return {}
     mac = run_plan["macs"][name]
-    return {
-        "name": name,
-        "plan": mac,
-        "reads_hosts_file": bool(mac["hosts_source"]["node"]) and not state.is_check_mode,
-    }
+    return {"name": name, "plan": mac, "reads_hosts_file": bool(mac["hosts_source"]["node"])}
 
 
 def confirmation(state: RunState) -> dict[str, object]:

@@ -69,6 +69,11 @@ def run_detached(order: Order) -> MacResult:
     return t.cast(MacResult, json.loads(output))
 
 
+def preview(order: Order) -> list[str]:
+    """Return what the order would change. Raises OSError and Elsewhere."""
+    return [*(edit.description for edit in _Restart(order, []).planned_edits()), *_mac_plan.steps(order["plan"])]
+
+
 def run(order: Order) -> MacResult:
     """Carry out the order."""
     done: list[str] = []
@@ -102,14 +107,14 @@ class _Restart:
         obstacle = _mac_plan.checkout_obstacle(self.name, checkout, commit) if checkout and commit else None
         if obstacle:
             return {"changed": False, "done": [], "obstacle": obstacle}
-        edits, was_running = self._planned_edits(), self._pid() is not None
+        edits, was_running = self.planned_edits(), self._pid() is not None
         try:
             if checkout and commit and checkout.position == "behind":
                 _mac_code.fast_forward(folder, commit)
                 self.moved = checkout
             if self.moved or (was_running and self.agent.program):
                 _mac_code.check_imports(self.agent)
-            jobs = _local_processes.jobs(self._pid(), _local_processes.listing())
+            jobs = _local_processes.jobs(self._stopped_pids(edits), _local_processes.listing())
             if obstacle := _mac_plan.job_obstacle(self.name, jobs, self.order["policy"]):
                 self._undo()
                 return {"changed": False, "done": [], "obstacle": obstacle}
@@ -127,7 +132,8 @@ class _Restart:
         self.done += _mac_plan.steps({**self.plan, "head": head, "pid": self.plan["pid"] if was_running else None})
         return {"changed": True, "done": self.done}
 
-    def _planned_edits(self) -> list[_mac_files.Edit]:
+    def planned_edits(self) -> list[_mac_files.Edit]:
+        """Return the edits that give the Mac the cluster's hosts file and its role."""
         path, modified = _local_mac.hosts_file_of(self.agent), self.plan["hosts_source"]["modified"]
         edits = [_mac_files.hosts_edit(path, self.order["hosts_content"], modified)]
         if self.plan["leader"]:
@@ -141,6 +147,11 @@ class _Restart:
         status = self.agent.service.status()
         return status.pid if status else None
 
+    def _stopped_pids(self, edits: t.Sequence[_mac_files.Edit]) -> list[int]:
+        """Return the processes of the agents that stop. A watchdog runs self-play while no orchestrator responds."""
+        agents = [self.agent, *(watchdog for watchdog in self.watchdogs if _is_edited(watchdog, edits))]
+        return [status.pid for agent in agents if (status := agent.service.status()) and status.pid]
+
     # --- launchd ---
 
     def _start(self, stable_for: float, checks_role: bool) -> None:
@@ -149,11 +160,11 @@ class _Restart:
         former, began = self._pid(), time.monotonic()
         # A watchdog that is reloaded first starts no orchestrator in the former role.
         for watchdog in self.watchdogs:
-            if self._is_edited(watchdog) and watchdog.service.status():
+            if _is_edited(watchdog, self.edits) and watchdog.service.status():
                 _reload(watchdog.service)
         status = self.agent.service.status()
         self.has_stopped = True
-        if status is None or self._is_edited(self.agent) or _is_outdated(self.agent, status):
+        if status is None or _is_edited(self.agent, self.edits) or _is_outdated(self.agent, status):
             _reload(self.agent.service)
         else:
             self.agent.service.restart()
@@ -164,10 +175,9 @@ class _Restart:
             error = next(filter(None, errors), None)
             raise OSError(f"{exc}. Its log ends with: {error}" if error else str(exc)) from exc
 
-    def _is_edited(self, agent: Agent) -> bool:
-        return any(edit.path == os.path.realpath(agent.service.path) for edit in self.edits)
-
     def _await_process(self, former: int | None, began: float, stable_for: float, checks_role: bool) -> None:
+        # launchd may wait for the former process, and 10 s between two starts.
+        start_deadline = time.monotonic() + self.agent.service.exit_seconds + 15
         deadline = time.monotonic() + self.order["timeout"]
         started, ready_at, is_reset = None, None, False
         problem = "launchd has started no new process"
@@ -175,10 +185,8 @@ class _Restart:
             pid, now = self._pid(), time.monotonic()
             if started is None and pid not in (None, former):
                 started, problem = pid, "its new process does not respond"
-            if started is None and pid is None and now - began > self.agent.service.exit_seconds + 15:
-                # launchd waits 10 s between two starts, and the process may exit between two queries.
-                raise OSError("its new process has exited")
-            if started is not None and pid != started:
+            # A process may also exit between two queries.
+            if (pid is None and now > start_deadline) if started is None else pid != started:
                 raise OSError("its new process has exited")
             if ready_at is not None and now - ready_at >= stable_for:
                 return
@@ -242,6 +250,10 @@ class _Restart:
             self.done.append("tried to restart the orchestrator")
         sentence = ", and ".join(clauses)
         return f"{sentence[0].upper()}{sentence[1:]}" if sentence.startswith("it") else sentence
+
+
+def _is_edited(agent: Agent, edits: t.Iterable[_mac_files.Edit]) -> bool:
+    return any(edit.path == os.path.realpath(agent.service.path) for edit in edits)
 
 
 def _reload(service: _launchd.Service) -> None:

@@ -75,7 +75,7 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
     checkout = read_checkout(agent.service_folder, commit, revision) if commit else None
     return LocalMac(
         pid,
-        _local_processes.jobs(pid, processes),
+        _local_processes.jobs([pid] if pid else [], processes),
         strays,
         bool(checkout and started_at and _runs_checkout(agent, host["port"], checkout, started_at)),
         bool(started_at and _has_changed(hosts_file_of(agent), started_at)),

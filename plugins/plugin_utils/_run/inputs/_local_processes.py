@@ -47,14 +47,14 @@ def family(pid: int | None, processes: t.Sequence[Process]) -> list[Process]:
     return members
 
 
-def jobs(pid: int | None, processes: t.Sequence[Process]) -> list[HarmedWork]:
-    """Return the jobs that a restart of the orchestrator `pid` kills: its own, and the children of PID 1. Pure."""
-    own = family(pid, processes)
+def jobs(pids: t.Collection[int], processes: t.Sequence[Process]) -> list[HarmedWork]:
+    """Return the jobs that a restart of these processes kills: their own, and the children of PID 1. Pure."""
+    own = [member for pid in pids for member in family(pid, processes)]
     orphans = [process for process in processes if process.parent == 1 and process not in own]
     found: list[HarmedWork] = []
-    covered: set[int] = set()
+    covered = set(pids)
     for process in (*own, *orphans):
-        kind = None if process.pid in covered else _kind(process, is_descendant=process in own[1:])
+        kind = None if process.pid in covered else _kind(process, is_descendant=process in own)
         if kind:
             covered.update(member.pid for member in family(process.pid, processes))
             found.append({"kind": kind, "seconds": process.seconds, "harm": "killed"})
