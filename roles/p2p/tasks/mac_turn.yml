@@ -44,6 +44,7 @@
       become: true
       ignore_unreachable: true
       ignore_errors: true  # the next task shows whether the voters follow
+      register: __p2p_mac_followed
       when: inventory_hostname in __p2p_mac_end.followers
 
     - name: Wait until the voters receive the Mac's heartbeats and report the leader

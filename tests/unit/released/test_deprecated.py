@@ -19,7 +19,7 @@ RUNTIME = yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text(encoding="utf
 def test_all_filters_and_lookups_that_no_playbook_uses_are_routed_as_deprecated():
     there = {
         "filter": {path.stem for path in (ROOT / "plugins" / "filter").glob("*.yml")},
-        "lookup": {path.stem for path in (ROOT / "plugins" / "lookup").glob("[!_]*.py")} - {"repair_tags"},
+        "lookup": {path.stem for path in (ROOT / "plugins" / "lookup").glob("[!_]*.py")} - {"repair_tags", "run_hosts"},
     }
     assert {kind: {*names} for kind, names in RUNTIME["plugin_routing"].items()} == there
 

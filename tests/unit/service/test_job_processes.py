@@ -11,7 +11,6 @@ import pathlib
 import shutil
 import subprocess
 import sys
-from types import SimpleNamespace
 
 import ansible_collections
 import pytest
@@ -69,7 +68,7 @@ def test_jobs_are_counted_by_kind(kinds, words):
     ],
 )
 def test_only_its_name_shows_that_a_program_does_not_train(words, may_train):
-    assert job_processes._may_train(SimpleNamespace(argv=words.split(), executable=None)) is may_train
+    assert job_processes.may_train(words.split()) is may_train
 
 
 # Starts the program that its arguments name, and keeps running.

@@ -50,9 +50,9 @@ def _obstacle(state: RunState, name: str, mac: MacPlan) -> MacObstacle | None:
 def _obstacles(state: RunState) -> dict[str, MacObstacle]:
     macs = {**state.plan.get("macs", {}), **latest_plan(state).get("macs", {})}
     obstacles = {name: found for name, mac in macs.items() if (found := _obstacle(state, name, mac))}
-    if state.plan.get("failed") or state.plan.get("moved") or state.plan.get("refusals"):
+    if state.limited_to and (state.plan.get("failed") or state.plan.get("moved") or state.plan.get("refusals")):
         # The command that repeats the run must keep the Macs in its limit.
-        for name in set(state.limited_to or ()).intersection(state.setup["heard"]).difference(macs):
+        for name in set(state.limited_to).intersection(state.setup["heard"]).difference(macs):
             obstacles[name] = {"reason": "failed", "detail": "", "step": []}
     mac = state.mac_turn.get("plan")
     if mac and mac["hands_over"] and state.mac_restart.get("changed") and not (obstacles or state.is_check_mode):

@@ -422,8 +422,14 @@ def test_a_managed_leader_steps_down_after_the_new_one_has_restarted(cluster, sw
 
 
 def test_the_same_command_again_changes_nothing(cluster):
-    judgement = cluster.mac_died().taken_over_by(NEW).judge(NEW, leader=NEW)
+    judgement = cluster.mac_died().taken_over_by(NEW).spread(NEW).judge(NEW, leader=NEW)
     assert not judgement["act"] and judgement["before"]["problems"] == []
+
+
+def test_the_same_command_only_shares_the_hosts_file_with_nodes_that_have_missed_it(cluster):
+    judgement = cluster.mac_died().taken_over_by(NEW).judge(NEW, leader=NEW)
+    assert judgement["hosts_paths"]
+    assert judgement["waves"] == judgement["configure"] == []
 
 
 @pytest.mark.parametrize(

@@ -64,6 +64,7 @@ def test_the_state_only_reads_what_a_task_registers_or_a_playbook_sets():
         "p2p_recovering",
         "p2p_rolling_back",
         "__p2p_continues",
+        "__p2p_limited_to",
     }
 
 
