@@ -312,8 +312,11 @@ class _Check:
         saved_plan = _task_context.plan_to_follow(self.setup["settings"])
         if not (saved_plan or run_plan["act"] or run_plan["refused"]):
             return run_plan, []
-        plan = _task_context.build_saved_plan(self.setup, run_plan, self.observed)
+        # The Macs have lines of their own.
+        plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}}, self.observed)
         differences = _preconditions.differences(saved_plan["premises"], plan["premises"]) if saved_plan else []
+        if saved_plan and (mac := _mac_plan.due(run_plan)) and mac not in saved_plan["nodes"]:
+            differences.append(f"{mac} would restart, which the plan does not include")
         if saved_plan and differences:
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []

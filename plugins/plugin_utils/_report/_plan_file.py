@@ -124,6 +124,13 @@ def build(
         "training_risk": run_plan["training_risk"],
         "premises": _preconditions.collect(run_plan, observed, setup, collection),
     }
+    for name, mac in run_plan.get("macs", {}).items():
+        if mac["obstacle"]:
+            content["left"] = {**content["left"], name: [mac["obstacle"]["detail"]]}
+        elif mac["reason"]:
+            code = [f"fast-forward the checkout to {mac['commit']}"] if mac["commit"] not in (None, mac["head"]) else []
+            restart = f"{'restart' if mac['pid'] else 'start'} the orchestrator after all other nodes, {mac['reason']}"
+            content["nodes"][name] = {"does": [*code, restart], "why": [], "wave": None, "jobs": None}
     plan: SavedPlan = _text.sanitize(content)
     plan["digest"] = _preconditions.digest({key: value for key, value in plan.items() if key != "digest"})
     return plan

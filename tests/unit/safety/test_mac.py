@@ -51,6 +51,15 @@ def test_a_preview_shows_the_step_and_the_trainings_at_risk(operator, mac):
     assert is_untouched(mac)
 
 
+def test_a_saved_plan_that_skips_the_mac_does_not_restart_it(operator, mac):
+    operator.push()
+    mac.has_edits = True
+    command = outcome(operator.type(f"{UPDATE} --check"))[1]
+    mac.has_edits = False
+    assert outcome(operator.type(command))[0] == "refused", operator.transcript()
+    assert is_untouched(mac)
+
+
 def test_another_controller_refuses_and_says_where_to_run_it(operator):
     before, run = operator.processes(), operator.type(RESTART)
     assert outcome(run) == ("refused", RESTART), operator.transcript()

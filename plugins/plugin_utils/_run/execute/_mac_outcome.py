@@ -81,7 +81,9 @@ def with_macs(progress: Progress, state: RunState) -> Progress:
 
 def problems(state: RunState) -> list[str]:
     """Return a sentence for each Mac that the run has skipped."""
-    skipped = {} if state.plan.get("refusals") else _obstacles(state)
+    # A refusal has the reason already. So has a preview's plan, whose work on the nodes is still the next step.
+    is_explained = state.plan.get("refusals") or (state.is_check_mode and state.plan["act"])
+    skipped = {} if is_explained else _obstacles(state)
     return [f"{name} is skipped: {why['detail']}" for name, why in skipped.items() if why["reason"] != "failed"]
 
 

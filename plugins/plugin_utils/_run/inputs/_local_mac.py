@@ -50,7 +50,7 @@ class LocalMac(t.NamedTuple):
 
     pid: int | None
     jobs: list[HarmedWork]
-    # The orchestrators with its name or its port that its agent has not started.
+    # The orchestrators of the same node that its agent has not started.
     strays: list[int]
     # Its process has started with the commit that is checked out. Only an update checks that.
     runs_checkout: bool
@@ -84,8 +84,10 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
 
 
 def _competes(options: invocation.OrchestratorOptions, host: Host) -> bool:
-    """Return whether an orchestrator has the entry's name or its port."""
-    return options["node_id"] == host["name"] or (options["port"] or command.DEFAULT_PORT) == host["port"]
+    """Return whether an orchestrator has the entry's name. Without one on its command line, the port decides."""
+    if options["node_id"]:
+        return options["node_id"] == host["name"]
+    return (options["port"] or command.DEFAULT_PORT) == host["port"]
 
 
 def _runs_checkout(agent: Agent, port: int, checkout: Checkout, started_at: float) -> bool:
