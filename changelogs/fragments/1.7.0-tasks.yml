@@ -1,6 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
+---
+release_summary: >-
+  Each task is one playbook, which ends with its result and also does the Mac's part. A planned restart keeps a training's model, and the chat
+  gives the cause of a problem and its cost. Before you upgrade, read ``docs/reference/upgrading.md``.
 major_changes:
   - The playbooks ``setup``, ``update`` and ``restart`` each do one task. They give up self-play, and skip a node with any other job at once. With ``p2p_busy_wait``, they wait for such nodes without a lease, and continue on each that becomes free.
   - The playbook ``uninstall`` removes the collection from the nodes, and the scheduled check. Each node keeps its code and its hosts file.
