@@ -13,8 +13,7 @@ from .._generation.restored_state import HostsFileRequest, Retained
 from .._node.changes import Change, ChangeKind
 from .._node.records import empty_record
 from .._starts.mechanisms import WatchdogKind
-from .busy import BusyPolicy as BusyPolicy
-from .busy import HarmedWork, JobKind
+from .busy import BusyPolicy, HarmedWork, JobKind
 from .manager import exit_reasons
 
 Manager = t.Literal["systemd", "on_start", "supervisord"]

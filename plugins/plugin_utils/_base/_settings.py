@@ -16,7 +16,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.quoting import unquote
 from ansible.parsing.splitter import split_args
 
-from ...module_utils._service.operation import BusyPolicy
+from ...module_utils._service.busy import BusyPolicy
 from . import _booleans, _name_matching, _text
 from ._name_matching import NameMatcher
 

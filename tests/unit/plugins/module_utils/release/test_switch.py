@@ -75,8 +75,8 @@ class Node:
         self.git("commit", "--quiet", "--message", "x", where=self.remote)
         return self.git("rev-parse", "HEAD", where=self.remote)
 
-    def root_pulls(self, files=SECOND, **options):
-        commit = self.publish(files)
+    def root_pulls(self, files=None, **options):
+        commit = self.publish(files or SECOND)
         self.git("pull", "--quiet", "--ff-only", **options)
         return commit
 

@@ -21,7 +21,7 @@ GROUPS = {
 }
 
 
-def outcome(playbook, typed, stored=(), nodes=NODES):
+def outcome(playbook, typed, stored=(), nodes=tuple(NODES)):
     variables = dict.fromkeys(nodes, {**dict(stored), **typed})
     errors, warnings = _typed_variables.problems(playbook, typed, OPTIONS, variables, GROUPS)
     return ("error", errors[0]) if errors else ("warning", warnings[0]) if warnings else ("accepted", "")
