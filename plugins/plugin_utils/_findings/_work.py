@@ -68,8 +68,8 @@ CAUSES: dict[Cause, Entry] = {
     "NO_WORK.refused": Entry(
         "high",
         "The leader refuses the node's requests for work until the leader restarts",
-        "Restart the orchestrator on <leader>, once its own hosts file has the change. If it is a Mac, run the command "
-        "there.",
+        "Restart the orchestrator on <leader>, so that it reads the changed hosts file. If it is a Mac, run the "
+        "command there.",
         "The leader's queue reads the hosts file once. The finding stays until the leader hands the node that work, or "
         "restarts with the same hosts file as the node.",
         first=DIAGNOSE,

@@ -57,7 +57,7 @@ def sentence(report: Report) -> str:
     if outcome == "done" and not report["changes"] and goal in (None, "rollback"):
         return "There was nothing to roll back." if run["rollback"] else "The run had nothing to do."
     state = {"done": "is done", "failed": "has failed"}.get(outcome, "is not finished")
-    count = _count(goal, progress) if progress and goal else ""
+    count = _count(goal, progress) if progress and goal and not run.get("leader") else ""
     names = _text.compact_names(remaining(report)) if outcome == "unfinished" else ""
     return _text.one_line(f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}")
 

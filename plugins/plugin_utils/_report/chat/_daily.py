@@ -61,8 +61,8 @@ def _account(checks: t.Sequence[Check]) -> list[str]:
         return [f"Last 24 h: {reason}." for reason in reasons]
     period = "Last 24 h" if now - times[0] > DAY - _hours.HOUR else f"Since {clock(times[0], now)}"
     lines = [f"{period}: the GPUs worked for {format_hours(hours.worked)} of {format_hours(hours.total)} hours."]
-    if hours.lost:
-        lines.append(f"Lost: {_losses(hours.lost)}.")
+    if lost := {key: length for key, length in hours.lost.items() if format_hours(length) != "0"}:
+        lines.append(f"Lost: {_losses(lost)}.")
     if hours.unknown or reasons:
         reasons += _unchecked_nodes(checks, gaps)
         lines.append(f"Unknown: {format_hours(hours.unknown)} h{''.join(f'; {reason}' for reason in reasons)}.")

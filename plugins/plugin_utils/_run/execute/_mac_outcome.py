@@ -84,7 +84,12 @@ def problems(state: RunState) -> list[str]:
     # A refusal has the reason already. So has a preview's plan, whose work on the nodes is still the next step.
     is_explained = state.plan.get("refusals") or (state.is_check_mode and state.plan["act"])
     skipped = {} if is_explained else _obstacles(state)
-    return [f"{name} is skipped: {why['detail']}" for name, why in skipped.items() if why["reason"] != "failed"]
+    counterpart = state.mac_turn["plan"]["hands_over"] if "plan" in state.mac_turn else None
+    return [
+        f"{name}{'' if name == counterpart else ' is skipped'}: {why['detail']}"
+        for name, why in skipped.items()
+        if why["reason"] != "failed"
+    ]
 
 
 def next_step(state: RunState, progress: Progress) -> list[str]:

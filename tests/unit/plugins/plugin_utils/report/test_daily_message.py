@@ -61,6 +61,12 @@ def test_lost_hours_have_their_node_and_their_cause(check, findings, more, lost)
     assert lines[0] == f"Last 24 h: the GPUs worked for {120 - hours} of 120 hours."
 
 
+def test_a_loss_of_a_minute_is_not_listed(check):
+    check(*down(A), gpus=BUSY)
+    check.now -= 1800 - 60
+    assert not [line for line in daily_after(check, 0) if line.startswith("Lost")]
+
+
 def test_the_hours_before_a_finding_get_its_cause(check):
     idle = {**BUSY, A: (1, 1)}
     check(gpus=idle)
