@@ -86,7 +86,7 @@ def of(run: ReportedRun) -> Request:
 
 def of_command(command: str) -> Request | None:
     """Return the request in a command that `Request` or the catalogue has built. Any other command has none."""
-    playbook = _PLAYBOOK.match(command, len("ansible-playbook "))
+    playbook = _PLAYBOOK.match(command, command.find(" ") + 1)
     if not playbook:
         return None
     pairs = list(itertools.pairwise(shlex.split(command)))
