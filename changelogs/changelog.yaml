@@ -407,3 +407,180 @@ releases:
     fragments:
     - 1.6.0.yml
     release_date: '2027-01-04'
+  1.7.0:
+    changes:
+      bugfixes:
+      - A diagnosis only blames a change if most comparable nodes fail with it.
+      - A gauntlet runs inside the orchestrator, and now delays a planned restart
+        like any other job.
+      - A gauntlet that runs for over an hour, and a job in tmux, count as work in
+        the diagnosis.
+      - A job in tmux or screen counts as at risk if a start of the orchestrator would
+        kill its session. Other jobs of users delay nothing.
+      - A limit that selects no managed node is explained.
+      - A minor finding, such as a disk at 86%, is no longer blamed for a failed start,
+        and no longer replaces a severe finding in the output.
+      - A mute with an error is ignored with a warning. It used to stop all checks
+        and repairs.
+      - A node that a rollback skips stays as it was, so that a later rollback can
+        finish.
+      - A node that has gone down and returned three times no longer stays down without
+        an alert.
+      - A probe that timed out no longer invalidates a saved plan.
+      - A rollback with ``p2p_run`` also undoes all later runs, on every node. The
+        ``undo`` of an update in several runs undoes all of them.
+      - A run refuses a typed ``orchestrator_revision`` without an update, a guess
+        such as ``p2p_update``, a misspelt node after ``-l``, and ``p2p_maintenance=<node>``.
+        It warns about other typed names that have no effect.
+      - A run that was refused no longer erases what earlier checks have tracked,
+        such as idle GPUs and the hosts that the leader knows. A machine that was
+        added after such a run counted as healthy, although the leader refused it
+        all work.
+      - A test or another program with ``p2p_orchestrator`` in its command line no
+        longer counts as the Mac's orchestrator, or blocks a failover.
+      - After a rollback, ``next`` reports a Mac that still runs the commit that was
+        rolled back.
+      - An orchestrator that keeps receiving SIGTERM is no longer said to crash. The
+        new cause ``RESTART_LOOP.terminated`` names the remote healers.
+      - An update judges its commit by all nodes that have it. No voter gets it before
+        a worker, or after most of the nodes that have it have crashed.
+      - An update, a rollback and ``undo.pyz`` work in a checkout in which root has
+        fetched or pulled, and verify the files before the restart. A node could restart
+        on a mix of two commits.
+      - Ctrl-C during a change of leader no longer leaves two leaders.
+      - If a node is on Tailscale but the hosts file lacks its ``tailscale_ip``, the
+        run that writes the address also uses it. The node no longer counts as not
+        on Tailscale, and no longer advertises a public address that NAT blocks.
+      - If sudo hangs on a node, the advice covers the node's host name and its DNS
+        server.
+      - If the first node of an update may be skipped for its jobs, the next one also
+        restarts alone.
+      - If the leader crashes at each start, the new cause ``LEADER_DOWN.crashes``
+        quotes the error, and advises no restart.
+      - In ``report.json``, ``history.activity`` has the keys ``false_load``, ``leaderless``
+        and ``process_errors`` again. They are always empty.
+      - On the leader's Mac, ``NO_WORK.refused`` is also reported if the leader's
+        log shows that it rejects a node as unknown.
+      - Runs ignore ``RemoteCommand``, ``RequestTTY`` and port forwards in ``~/.ssh/config``.
+        To keep a forward, add ``-o ClearAllForwardings=no`` to ``ansible_ssh_common_args``.
+      - The commands for a Mac no longer run ``launchctl unload`` and ``load``, which
+        could leave the leader off, and could restart the orchestrator of another
+        Mac.
+      - The filters ``cluster_report_markdown`` and ``cluster_report_lines`` accept
+        the reports of all earlier releases again.
+      - The hosts file only names a new leader once that has taken over.
+      - The plan only says that no training is at risk if that is true. With ``p2p_busy_wait=0``,
+        a preview shows the nodes that would be skipped.
+      - Under the keeper, a planned restart now waits until a training has ended and
+        its model is handed over, or skips the node. The training used to survive,
+        but its model did not reach the leader. A failover, a rollback and the repair
+        of a broken node still go ahead.
+      - Undoing an update no longer restores the newer commit's version of a file
+        whose seed list the collection has edited.
+      - While the voters have a newer hosts file, neither ``rollback`` nor ``p2p_gone``
+        nor ``recover`` writes it.
+      - diagnose - ``NO_WORK.refused`` is also reported if the leader has restarted
+        shortly before the hosts file was edited.
+      - diagnose - a finding about failed work stays until that work succeeds. A busy
+        GPU, a restart or deleted queue items no longer resolve it.
+      - diagnose - a slow ``/models/inventory`` no longer hides the leader's queue
+        (``NO_WORK.models_unknown``).
+      - diagnose - healthy trainings no longer raise ``WORK_STUCK.no_results``. That
+        cause and ``NO_WORK.no_games`` are no longer reported, and stay valid in mutes.
+        ``history.activity.deliveries`` in ``report.json`` is always empty, and ``observation.games_unchanged_since``
+        is always null.
+      major_changes:
+      - An alert has the node, the cause, since when, the evidence, and a command
+        that changes nothing. It is sent once a problem has lasted. Briefer episodes
+        go into the daily message, which also gives the GPU hours that were worked
+        and lost, and each lasting medium finding.
+      - The playbook ``uninstall`` removes the collection from the nodes, and the
+        scheduled check. Each node keeps its code and its hosts file.
+      - The playbooks ``setup``, ``update`` and ``restart`` each do one task. They
+        give up self-play, and skip a node with any other job at once. With ``p2p_busy_wait``,
+        they wait for such nodes without a lease, and continue on each that becomes
+        free.
+      minor_changes:
+      - A check reports a checkout whose files are a mix of two commits, or have been
+        edited (``CHECKOUT_DIFFERS``). An update repairs the former.
+      - A disk is reported from 70 percent, with the sizes of its logs, games and
+        checkpoints.
+      - A disk without a free inode is the severe cause ``DISK_LOW.no_inodes``.
+      - A hosts file of more than 2 MiB is refused at once.
+      - A node whose own supervisor runs the orchestrator is no longer reported as
+        a fault.
+      - A refusal prints only its reason and the way out.
+      - A run states whether it has fulfilled its request, in its last lines, as ``result``
+        in ``report.json``, and as ``result=`` at the end of the summary line.
+      - A run that edits the hosts file gives it to every node that it can reach,
+        as its last step.
+      - A run that waits for a job says which one, and gives no estimate.
+      - Every plan names each change of commit, and each node that ends up stopped.
+      - Minor findings stay on the line ``minor``, and are no longer the next step
+        of a healthy cluster.
+      - The HTML report shows each node's week, instead of the chart of 30 runs.
+      - The commands after ``next`` and ``undo`` repeat the whole request, pin the
+        commit and the run, and spell playbooks as you did.
+      - The plan lists the nodes whose jobs delay a restart under ``later``, and each
+        result that an urgent restart gives up under ``at risk``. ``report.json``
+        has the same in ``work.delayed``, ``work.at_risk`` and ``work.lost``.
+      - With ``orchestrator_update``, ``orchestrator_revision`` accepts the short
+        commit ID that the table of nodes shows.
+      - '``report.json`` has the kind of each change in ``change_kinds``. Changes
+        that a playbook passes to the filter ``cluster_report`` have no kind, so ``cluster_report_lines``
+        prints them in full.'
+      - '``restart``, ``update`` and ``setup`` playbooks - on the Mac that is the
+        controller, they also restart that Mac''s orchestrator, after the nodes. ``restart
+        -l <mac>`` gives it the role that the cluster''s hosts file prescribes, and
+        ``update`` fast-forwards its checkout if that is clean and on the requested
+        branch. The other playbooks never change a Mac, and name these commands instead
+        of a line of shell.'
+      - diagnose - a lost model is found by comparing the worker's files with the
+        leader's, so a crash and a training that outlasts its claim are covered. The
+        finding has a command that copies the model to a new file on the leader, and
+        queues it for evaluation.
+      - diagnose - each GPU is evaluated by its own trainings (``NO_WORK.trainings_fail``,
+        ``NO_WORK.no_training``), and a training on a node without a GPU is reported
+        (``NO_WORK.trains_without_gpu``).
+      - node_info - return the kind of each failed request in ``health_error_kind``,
+        and in ``error_kind`` of the views and candidates. The diagnosis reads these
+        instead of the messages, and treats an error without a kind as unknown.
+      - orchestrator_service - add the options ``urgent`` and ``assumed_jobs``, and
+        the results ``awaited_jobs`` and ``lost_jobs``.
+      release_summary: Each task is one playbook, which ends with its result and also
+        does the Mac's part. A planned restart keeps a training's model, and the chat
+        gives the cause of a problem and its cost. Before you upgrade, read ``docs/reference/upgrading.md``.
+    fragments:
+    - 1.7.0-busy.yml
+    - 1.7.0-chat.yml
+    - 1.7.0-kinds.yml
+    - 1.7.0-mac.yml
+    - 1.7.0-models.yml
+    - 1.7.0-real.yml
+    - 1.7.0-tasks.yml
+    - 1.7.0-upkeep.yml
+    modules:
+    - description: 'Step of the playbooks: wait for a node''s jobs, and continue the
+        task there'
+      name: await_jobs
+      namespace: ''
+    - description: 'Step of the playbooks: create the settings file, or remove the
+        scheduled check'
+      name: controller_setup
+      namespace: ''
+    - description: 'Step of the playbooks: report the jobs that delay a restart'
+      name: orchestrator_busy
+      namespace: ''
+    - description: 'Step of the playbooks: check that there are nodes to work on'
+      name: preflight
+      namespace: ''
+    - description: 'Step of the playbooks: restart the orchestrator of the Mac that
+        is the controller'
+      name: restart_mac
+      namespace: ''
+    plugins:
+      lookup:
+      - description: 'Step of the playbooks: get the hosts that a run checks'
+        name: run_hosts
+        namespace: null
+    release_date: '2027-01-04'
