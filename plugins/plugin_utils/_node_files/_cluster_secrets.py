@@ -104,7 +104,7 @@ def validate_rotation(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
         return [
             f"{others[0]} does not run the embedded orchestrator. Other software accepts only one token at a time, so "
             "nodes with the new token and nodes with the old one would reject each other. Nothing was changed; "
-            "docs/routine.md#the-cluster-token has the steps"
+            "docs/reference/security.md#the-cluster-token has the steps"
         ]
     preset = [
         name

@@ -99,7 +99,7 @@ def test_the_sample_report_shows_the_causes_that_the_readme_lists():
 
 
 def test_the_documented_summary_line_has_the_keys_of_the_real_one():
-    (documented,) = re.findall(r"^p2p: .*$", (ROOT / "docs/output.md").read_text("utf-8"), re.MULTILINE)
+    (documented,) = re.findall(r"^p2p: .*$", (ROOT / "docs/reference/scripts.md").read_text("utf-8"), re.MULTILINE)
     assert re.findall(r"\w+=", documented) == re.findall(r"\w+=", _report.summary_line(sample_report.report()))
 
 

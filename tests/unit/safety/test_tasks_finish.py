@@ -13,7 +13,7 @@ import pytest
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
-from ansible_collections.ringrift.p2p.tests.simulation.sequences import operator as simulation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 
@@ -175,6 +175,7 @@ def restarted(*names):
 
 TASKS = {
     "setup": Task(f"{PLAY}setup.yml", stop_two_nodes, all_are_protected),
+    "protect": Task(f"{PLAY}protect.yml", lambda _operator: None, all_are_protected, True, ("node_config", 1, 0)),
     "repair": Task(f"{PLAY}stabilize.yml", stop_two_nodes, all_respond),
     "update": Task(f"{PLAY}update.yml", set_up_and_push, all_run_main),
     "update with a wait": Task(f"{PLAY}update.yml -e p2p_busy_wait=6h", set_up_and_push, all_run_main),

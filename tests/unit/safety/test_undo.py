@@ -15,7 +15,7 @@ if os.geteuid() != 0:
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.sequences import operator as simulation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
 
 pytestmark = pytest.mark.slow

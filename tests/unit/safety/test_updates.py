@@ -14,7 +14,7 @@ if os.geteuid() != 0:
 
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller
-from ansible_collections.ringrift.p2p.tests.simulation.sequences import operator as simulation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 
 pytestmark = pytest.mark.slow
 
