@@ -141,7 +141,7 @@ class MonitoredCluster:
                 self._add_work(seen, name, moment)
         is_dead = bool(self.active("mac_dead", moment))
         if is_dead or self.active("stall", moment):
-            mac.update(answers=False, error="/status of the Mac: timed out", window=15.0)
+            mac.update(answers=False, error="/status of the Mac: timed out", error_kind="timed_out", window=15.0)
             for item in observed.values():
                 item["observation"].update(others={MAC: None if is_dead else mac}, not_listening=[MAC] * is_dead)
                 item["observation"].update(self_reports={}, work_queues={}, leader_models={})

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import resource
 import shutil
@@ -28,14 +29,13 @@ def python(code, **environment):
 
 
 @pytest.mark.slow
-def test_a_diagnosis_works_with_a_low_limit_on_open_files(tmp_path):
+def test_a_diagnosis_works_with_a_low_limit_on_open_files(tmp_path, monkeypatch):
     """On Linux, semaphores are not open files. So 64 with 16 nodes is as tight as 256 with 40 on a Mac."""
     nodes, limits = fake_nodes.Nodes(tmp_path, 16), resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (64, limits[1]))
-    try:
-        done = nodes.play("diagnose")
-    finally:
-        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+    # Only Ansible gets the limit, because earlier tests may have left files open in this process.
+    lower_limit = functools.partial(resource.setrlimit, resource.RLIMIT_NOFILE, (64, limits[1]))
+    monkeypatch.setattr(subprocess, "run", functools.partial(subprocess.run, preexec_fn=lower_limit))
+    done = nodes.play("diagnose")
     assert done["status"] == 0 and " connected=16/16 " in done["output"], done["output"]
 
 
