@@ -166,7 +166,7 @@ def test_raft_is_found_in_every_installation_and_the_mac_is_not_blamed():
     assert len(blamed) == 3 and blamed <= set(VOTERS), done.said[-8000:]
     assert not findings(done, "LEADER_ASTRAY") and done.report["after"]["nodes"][MAC]["findings"] == []
     (healers,) = findings(done, "REMOTE_HEALER")
-    for words in ("_P2P_RECOVERY_ENABLED -string 0", "_CLUSTER_HEALING_ENABLED -string 0", "auto-deployer"):
+    for words in ("_P2P_RECOVERY_ENABLED", "_CLUSTER_HEALING_ENABLED to 0", "its launchd agent", "auto-deployer"):
         assert words in " ".join(healers["evidence"])
 
 
