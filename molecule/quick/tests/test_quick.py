@@ -159,7 +159,9 @@ def test_the_diagnosis_names_what_is_wrong_and_changes_nothing(before: dict[str,
     assert "of 3 GPUs working, 1 unusable, 1 unknown" in " ".join(said) and " gpus=1/3 report=" in said[-1]
     assert " verdict=degraded" in said[-1]
     page = Path(REPORTS, "latest", "report.html").read_text(encoding="utf-8")
-    assert all(f"<td>{words}</td>" in page for words in ("0 of 1 ready", "0 of 1 ready, 1 unknown", "1 of 1 ready"))
+    for node, state in ((RENTED, "FAULT"), (BY_CRON, "?"), (BY_HAND, "busy")):
+        row = re.search(rf'<th scope="row">{node}<.*?</tr>', page, re.DOTALL)[0]
+        assert re.sub("<[^>]*>", "", re.findall("<td>(.*?)</td>", row)[4]) == state, row
     changed = _changed(before)
     assert not changed, changed
 
