@@ -11,7 +11,7 @@ provisioner:
     LAB_FIELD_SCALE: "0.02"
     LAB_FIELD_STARTS: nebius-backbone-1:shell_with_files vultr-a100-20gb:by_hand
     # The nodes hand each other their hosts files, with another owner. When that happens depends on the machine's speed.
-    LAB_FIELD_NEWER_SECONDS: "1000000"
+    LAB_FIELD_NEWER_SECONDS: "10000000000"
     LAB_FIELD_TOKEN: "planted-5ecret"
     LAB_NODES: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb runpod-a100-1 vast-30274241
 scenario:

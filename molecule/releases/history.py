@@ -73,6 +73,7 @@ RUNS = (
     Run("b07dc504", {WATCHED: {}}, playbook="protect"),
     Run("d022365e", {"lambda-gh200-3": {}}, playbook="protect"),
     Run("80c3f4b0", {"lambda-gh200-10": {}}, playbook="protect"),
+    Run("20a843fc", {"lambda-gh200-11": {}}, playbook="protect"),
     Run("3074bc2", {WRITTEN: {}}, killed="written"),
     Run("c23ed4a", {STOPPED: {}}, killed="stopped"),
 )

@@ -10,6 +10,6 @@ provisioner:
     # What a slow stop and slow heartbeats ask for is the business of the scenario field.
     LAB_FIELD_SCALE: "0.02"
     # A node that adopts a peer's hosts file replaces the link to the shared one, at a time that depends on the machine's speed.
-    LAB_FIELD_NEWER_SECONDS: "1000000"
+    LAB_FIELD_NEWER_SECONDS: "10000000000"
     LAB_FIELD_JOBS: nebius-l40s-1:training=1,selfplay=1
     LAB_NODES: hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-l40s-1 vultr-a100-40gb runpod-a100-1

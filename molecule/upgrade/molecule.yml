@@ -12,7 +12,7 @@ provisioner:
     LAB_FIELD_COORDINATORS: hetzner-cpu1
     LAB_FIELD_JOBS: nebius-h100-1:training=1
     # Nodes don't take each other's hosts file, so that each has what a run or the operator has written.
-    LAB_FIELD_NEWER_SECONDS: "1000000"
+    LAB_FIELD_NEWER_SECONDS: "10000000000"
 scenario:
   test_sequence:
     - destroy

@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _provide
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
 from ansible_collections.ringrift.p2p.tests.fixtures.released import names, records, source, stored
-from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RECORDED, recorded_since
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_task_context as context
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
@@ -116,13 +116,13 @@ def test_a_later_setting_does_not_hide_a_typo_of_an_established_one():
     assert "Did you mean p2p_paused?" in error
 
 
-@pytest.mark.parametrize("release", since(FIRST_STRICT))
+@pytest.mark.parametrize("release", recorded_since(FIRST_STRICT))
 def test_a_later_variable_is_private(release):
     public = {name for name in added("variable", release) if not name.startswith("__")}
     assert not public - {*SETTINGS, *NOT_HOST_VARIABLES}, "begin the name with __, or it overwrites a user's variable"
 
 
-@pytest.mark.parametrize("release", since(FIRST_STRICT))
+@pytest.mark.parametrize("release", recorded_since(FIRST_STRICT))
 def test_a_later_file_on_a_node_does_not_replace_an_own_one_for_good(release, tmp_path):
     own_files = (source.HERE / "own" / "node_files.txt").read_text(encoding="utf-8").splitlines()
     for path in added("path", release):
@@ -141,7 +141,7 @@ def test_a_later_file_on_a_node_does_not_replace_an_own_one_for_good(release, tm
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("tag", added("tag", RELEASES[0]))
+@pytest.mark.parametrize("tag", added("tag", RECORDED[0]))
 def test_a_later_tag_selects_nothing_in_an_imported_playbook(tag, tmp_path):
     playbooks = sorted(path.stem for path in (source.ROOT / "playbooks").glob("*.yml"))
     own_task = {"name": "My own task", "ansible.builtin.debug": {}, "tags": [tag]}

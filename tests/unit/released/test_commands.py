@@ -20,11 +20,11 @@ from ansible.utils.context_objects import CLIArgs
 from ansible.utils.vars import load_extra_vars
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _task_context
 from ansible_collections.ringrift.p2p.tests.fixtures.released import records
-from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RECORDED
 
 ROOT = Path(__file__).parents[3]
 RELEASED = ROOT / "tests" / "fixtures" / "released"
-COMMANDS = sorted(records.up_to("commands", RELEASES[-1]))
+COMMANDS = sorted(records.up_to("commands", RECORDED[-1]))
 ACTION = SimpleNamespace(_templar=SimpleNamespace(template=lambda value: value), _loader=DataLoader())
 
 

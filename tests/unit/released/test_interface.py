@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.tests.fixtures.released import interface as released
 from ansible_collections.ringrift.p2p.tests.fixtures.released import observation_keys, records
-from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RECORDED
 
 ROOT = Path(__file__).parents[3]
 
@@ -32,10 +32,10 @@ CHANGED = {
 }
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", RECORDED)
 def test_a_released_interface_is_kept(release):
     promised = records.added_by("interface", release)
-    if release != RELEASES[0]:
+    if release != RECORDED[0]:
         # There, run_report was for users, too.
         promised = released.without_steps(promised, ROOT)
     # The documentation of node_info refers to the types for the keys within its parts.

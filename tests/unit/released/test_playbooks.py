@@ -11,7 +11,7 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
-from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RECORDED, recorded_since
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.roles import test_flow
@@ -21,8 +21,8 @@ pytestmark = pytest.mark.slow
 
 RELEASED = fake_nodes.ROOT / "tests" / "fixtures" / "released"
 # Any test may ask for the playbooks of another release.
-FIRST = RELEASES[0]
-ALL = pytest.mark.parametrize("release", RELEASES)
+FIRST = RECORDED[0]
+ALL = pytest.mark.parametrize("release", RECORDED)
 WROTE = {"changed": True, "previous": "n", "generation": "o", "runs": ["20260101T030000.000000Z"] * 2}
 PAUSE = {"who": "alice", "why": "moving the rack", "since": "2026-01-25T03:00:00Z"}
 # Of the five nodes, the one of Lambda.
@@ -79,7 +79,7 @@ def test_rollback_takes_nodes_back(cluster):
     assert report(cluster)["run"]["rollback"]
 
 
-@pytest.mark.parametrize("release", since("3074bc2"))
+@pytest.mark.parametrize("release", recorded_since("3074bc2"))
 def test_runs_are_paused_as_the_manuals_say(cluster):
     """Each as its release printed it. 30be9b4 refused the first one."""
     cluster.says("run_pause", {"changed": True, "pause": PAUSE, "done": ["paused the runs"]})
@@ -96,8 +96,8 @@ def test_runs_are_paused_as_the_manuals_say(cluster):
     [
         ("b07dc504", "stabilize", ["--tags", "seeds"]),
         # These releases already asked for the setting in any playbook outside the collection.
-        *((commit, "stabilize", ["--tags", "seeds", "-e", "p2p_use_tags=true"]) for commit in since("d022365e")),
-        *((commit, "protect", []) for commit in since("b07dc504")),
+        *((commit, "stabilize", ["--tags", "seeds", "-e", "p2p_use_tags=true"]) for commit in recorded_since("d022365e")),
+        *((commit, "protect", []) for commit in recorded_since("b07dc504")),
     ],
 )
 def test_a_copied_playbook_makes_no_repair_that_it_was_not_asked_for(cluster, playbook, options):

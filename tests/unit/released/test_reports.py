@@ -16,13 +16,13 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.filter.cluster import FilterModule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report_files, _types
 from ansible_collections.ringrift.p2p.tests.fixtures.released import observation_keys, records, schemas, source, stored
-from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RECORDED
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tools.pages import schemas as pages
 
 FILTERS = FilterModule().filters()
 CODE = "report.json.after.findings[].code may be "
-ALL = pytest.mark.parametrize("release", RELEASES)
+ALL = pytest.mark.parametrize("release", RECORDED)
 
 
 def stored_reports(release):
@@ -49,7 +49,7 @@ def offered(tmp_path_factory):
     return schemas.promises(root)
 
 
-@pytest.mark.parametrize("release", RELEASES[1:])
+@pytest.mark.parametrize("release", RECORDED[1:])
 def test_every_key_of_a_released_schema_is_kept(release, offered):
     assert len(promised(release)) > 300
     broken = schemas.broken(promised(release), offered)
@@ -96,7 +96,7 @@ def test_the_filters_show_a_report_of_a_release(release, kind):
         assert "were not checked" not in lines
 
 
-@pytest.mark.parametrize("release", RELEASES[2:])
+@pytest.mark.parametrize("release", RECORDED[2:])
 def test_the_filters_show_every_finding_code_of_a_release(release):
     codes = [line.removeprefix(CODE) for line in promised(release) if line.startswith(CODE)]
     assert len(codes) > 40

@@ -64,6 +64,7 @@ GENERATIONS = {
     "b07dc504": ["fifth-2", "fifth-1"],
     "d022365e": ["sixth-2", "sixth-1"],
     "80c3f4b0": ["seventh-2", "seventh-1"],
+    "20a843fc": ["eighth-2", "eighth-1"],
 }
 
 
@@ -352,10 +353,10 @@ def test_the_checks_and_findings_of_the_last_report_are_continued(place):
 
 
 @pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
-def test_an_interrupted_rollback_is_continued(place):
+def test_an_interrupted_rollback_is_continued(place, sample):
     started = _unfinished_rollback.read(f"{place}/killed", [])
     assert started["undoes"] == started["nodes"]["vast-1"]["since"] == "20260201T030000.000000Z"
-    assert started["nodes"]["vast-1"]["preview"]["generation"] == "seventh-1"
+    assert started["nodes"]["vast-1"]["preview"]["generation"] == GENERATIONS[sample][1]
 
 
 @pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
