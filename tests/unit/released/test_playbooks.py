@@ -96,7 +96,10 @@ def test_runs_are_paused_as_the_manuals_say(cluster):
     [
         ("b07dc504", "stabilize", ["--tags", "seeds"]),
         # These releases already asked for the setting in any playbook outside the collection.
-        *((commit, "stabilize", ["--tags", "seeds", "-e", "p2p_use_tags=true"]) for commit in recorded_since("d022365e")),
+        *(
+            (commit, "stabilize", ["--tags", "seeds", "-e", "p2p_use_tags=true"])
+            for commit in recorded_since("d022365e")
+        ),
         *((commit, "protect", []) for commit in recorded_since("b07dc504")),
     ],
 )

@@ -313,7 +313,7 @@ def check_after_upgrade(place, monkeypatch, minutes, make):
 
 
 @pytest.mark.parametrize("sample", since("d022365e"), indirect=True)
-def test_open_alerts_end_with_their_whole_duration_and_the_week_has_the_earlier_checks(place, monkeypatch):
+def test_open_alerts_end_with_their_whole_duration_and_the_week_has_the_earlier_checks(place, sample, monkeypatch):
     assert check_after_upgrade(place, monkeypatch, 30, lambda **run: cases.diagnosed(22, 2, **run))[1] == []
     assert check_after_upgrade(place, monkeypatch, 60, cases.healthy)[1] == []
     report, (message,) = check_after_upgrade(place, monkeypatch, 90, cases.healthy)
@@ -322,7 +322,8 @@ def test_open_alerts_end_with_their_whole_duration_and_the_week_has_the_earlier_
     assert (report["history"]["checks_format"], len(report["history"]["checks"])) == (2, 6)
     page = (place / "checks/latest/report.html").read_text()
     assert "runpod-node-3: down (STALE_LOCK) for 2 h" in page
-    assert "not checked for 1 h 30 min" in page
+    # The first format of the record only lists the disconnected nodes.
+    assert ("not checked for 1 h 30 min" in page) is (sample not in since("20a843fc"))
 
 
 @pytest.mark.parametrize("sample", since("d022365e"), indirect=True)
