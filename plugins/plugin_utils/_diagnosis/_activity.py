@@ -11,7 +11,8 @@ from ...module_utils._observation.schema import JobTime
 from .._observation import _validation
 
 # If two checks are further apart than this many seconds, the first one says nothing about the time between them.
-MAX_GAP = 2 * 3600.0
+# The longest schedule is an hour.
+MAX_GAP = 5400.0
 # Two measurements of a process's start may differ by this many seconds, because of clocks and the check's length.
 SAME_START = 300.0
 
@@ -80,6 +81,7 @@ class Activity(t.TypedDict):
     """What stands still, and since when."""
 
     idle: t.Annotated[dict[str, Period], "the nodes whose GPUs have no job"]
+    worked_at: t.Annotated[dict[str, float], "when a check last saw each node's GPUs with a job"]
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs do not compute, whether or not jobs run"]
     unserved: t.Annotated[dict[str, Period], "the workers with room for a job whose requests are not accepted"]
     models: t.Annotated[dict[str, list[Model]], "for each node, its trained models, oldest first"]
@@ -100,6 +102,7 @@ def empty() -> Activity:
     """Return the activity before the first check."""
     return {
         "idle": {},
+        "worked_at": {},
         "unused": {},
         "unserved": {},
         "models": {},
@@ -133,6 +136,7 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         return earlier
     return {
         **earlier,
+        "worked_at": first_check["worked_at"],
         "trained_at": first_check["trained_at"],
         "import_errors": first_check["import_errors"],
         "models": first_check["models"],

@@ -22,7 +22,7 @@ from ._view import ClusterView
 from .cluster import _voters
 from .leader import _stalls
 from .node import _failed_probes, _gpus, _protection, _skipped_nodes, _unreachable, _vitals
-from .work import _tracking, _workers
+from .work import _jobs, _tracking, _workers
 
 
 def diagnose(
@@ -63,6 +63,10 @@ def diagnose(
         findings, view.state, required, without_seeds, all_voters, view.statuses, quorum_status
     )
     problems = [*context.refused, *unresolved]
+    cluster_work = _workers.work_of(view)
+    summaries = {name: _node(name, codes[name], view) for name in view.members}
+    for name in _jobs.not_seen_working(view, cluster_work):
+        summaries[name]["not_seen_working"] = True
     return {
         "findings": _repairs.with_problems(findings, unresolved),
         "state": view.state,
@@ -70,9 +74,9 @@ def diagnose(
         "work": work,
         "problems": problems,
         "healthy": not problems and not any(finding["severity"] in _catalogue.SEVERE for finding in findings),
-        "nodes": {name: _node(name, codes[name], view) for name in view.members},
+        "nodes": summaries,
         "activity": view.activity,
-        "has_queue": _workers.work_of(view).queue is not None,
+        "has_queue": cluster_work.queue is not None,
     }
 
 

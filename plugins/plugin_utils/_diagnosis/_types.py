@@ -130,6 +130,8 @@ class NodeDiagnosis(_NodeDiagnosis, total=False):
     # It recovers from a crash and a hang by itself. Missing if that is unknown.
     protected: bool
     gpus: GpuCount
+    # Its GPUs are idle while work waits, and no recent check has seen them working.
+    not_seen_working: bool
     acts_as_leader: bool
     # It was not checked over SSH, but its orchestrator has responded to another node.
     responds: bool

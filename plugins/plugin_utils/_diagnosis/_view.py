@@ -38,7 +38,8 @@ class ClusterView(t.NamedTuple):
     members: t.Sequence[str]
     # The members that could not be reached, or whose response is invalid.
     unobserved: t.Collection[str]
-    # The members that are in maintenance, have no orchestrator, or are another node's machine.
+    # The members that are in maintenance, have no orchestrator, or are another node's machine. Rules skip them, but
+    # only maintenance takes one out of the count in `state`, because that is the operator's decision.
     not_expected: t.AbstractSet[str]
     observed: Observations
     # The observed nodes that are expected in the cluster.
@@ -142,7 +143,7 @@ def build(
         observed=observed,
         active={name: observation for name, observation in observed.items() if name not in not_expected},
         views=views,
-        state=_cluster_state.without_skipped(state, not_expected),
+        state=_cluster_state.without_skipped(state, context.maintenance),
         voters=voters,
         spare_voters=_status.spare_voters(state, voters, statuses, views),
         statuses=statuses,

@@ -19,10 +19,11 @@ Cause = t.Literal[
 ]  # fmt: skip
 
 _NOT_INSTALLED = Entry(
-    "medium",
-    "No orchestrator is installed, so runs skip the node",
-    "Install yours from its repository (`orchestrator_source: git`) or from a directory on the controller "
-    "(`orchestrator_source: local`).",
+    "high",
+    "No orchestrator was found on the node, so it does no work",
+    "If it had one, mount or restore that folder. Otherwise install yours from its repository (`orchestrator_source: "
+    "git`) or from a directory on the controller (`orchestrator_source: local`). To leave the node out, set its "
+    "`p2p_maintenance`.",
     "Check the node's `ringrift_path` in the hosts file. If it is set, runs search no other folder.",
     first=DEPLOY,
 )
@@ -103,7 +104,7 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "NO_ORCHESTRATOR.worker": _NOT_INSTALLED,
     "NO_ORCHESTRATOR.voter": _NOT_INSTALLED._replace(
-        severity="high", summary="No orchestrator is installed on this voter, so it cannot vote"
+        summary="No orchestrator is installed on this voter, so it cannot vote"
     ),
     "SAME_MACHINE": Entry(
         "high",

@@ -12,6 +12,7 @@ import re
 import shlex
 import typing as t
 
+from .._base import _text
 from .._base._command import Command, Effect
 from .._base._failure_causes import FailureCause
 from ._advice import HINTS, OBSTACLES, Hint, ObstacleName
@@ -111,7 +112,11 @@ def make(
 
 def with_command(finding: Finding, first: Command | None) -> Finding:
     """Return the finding with this first command, if there is one."""
-    return {**finding, "first": str(first), "first_effect": first.effect} if first else finding
+    if not first:
+        return finding
+    # It may contain a node's paths and names. A pasted tab would make the shell complete a word.
+    printable = _text.printable(str(first), lines=False).replace("\t", "\\t")
+    return {**finding, "first": printable, "first_effect": first.effect}
 
 
 def command_of(finding: BasicFinding) -> Command:

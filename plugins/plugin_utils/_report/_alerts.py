@@ -112,7 +112,7 @@ def decide(
     can_summarize = result.report is not None or _resolution.CHECK_FAILED in (*told, *new)
     is_daily = can_summarize and not 0 <= now - state["summarized"] < DAILY_MESSAGE_SECONDS
 
-    message = Message(result.report, result.failure, result.absent, checks, since, terminal)
+    message = Message(result.report, result.failure, result.absent, checks, since, terminal, state["summarized"])
     notes = [] if state["at"] else [GREETING]
     if storage_error:
         notes.append(f"This message may repeat, because the controller cannot store its alerts: {storage_error}")

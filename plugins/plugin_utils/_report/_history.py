@@ -138,10 +138,8 @@ def parse(report: object) -> FindingHistory:
     runs, records, activity, checks, checks_format, repeats = (
         history.get(part) if isinstance(history, dict) else None for part in parts
     )
-    entries = (entry for entry in (checks if isinstance(checks, list) else ()) if isinstance(entry, dict))
-    valid_checks = (_validation.checked({"nodes": {}, "problems": {}, **entry}, PastCheck) for entry in entries)
     valid: FindingHistory = {
-        "checks": list(filter(None, valid_checks)),
+        "checks": valid_checks(checks),
         "repeats": [run for run in repeats if isinstance(run, str)] if isinstance(repeats, list) else [],
         "activity": _activity.parse(activity),
         "runs": [entry for entry in runs if _has_keys(entry, TREND_POINT_TYPES)] if isinstance(runs, list) else [],
@@ -152,6 +150,18 @@ def parse(report: object) -> FindingHistory:
         },
     }
     return {**valid, "checks_format": checks_format} if isinstance(checks_format, int) else valid
+
+
+def valid_checks(stored: object) -> list[PastCheck]:
+    """Return the valid entries of a stored record."""
+    checks = []
+    for entry in stored if isinstance(stored, list) else ():
+        defaults = {"nodes": {}, "problems": {}, "follows_work": False}
+        if isinstance(entry, dict) and (check := _validation.checked({**defaults, **entry}, PastCheck)):
+            if not check["follows_work"]:
+                del check["follows_work"]
+            checks.append(check)
+    return checks
 
 
 def _has_keys(entry: object, types: t.Mapping[str, type]) -> bool:

@@ -57,7 +57,8 @@ def _row(name: str, node: NodeSummary, snapshot: ClusterSnapshot, state_if_conne
     is_leader = node.get("acts_as_leader") or name == snapshot["leader"]
     role = "leader" if is_leader else "voter" if node.get("voter") else "worker"
     is_skipped = not Trait.SKIPPED.codes.isdisjoint(node["findings"])
-    state = "skipped" if is_skipped else state_of(node) or state_if_connected
+    is_missing = "NO_ORCHESTRATOR" in node["findings"] and not node["connected"]
+    state = "skipped" if is_skipped and not is_missing else state_of(node) or state_if_connected
     vitals = node.get("vitals")
     if vitals is None:
         return (_text.one_line(name), role, state, *"-----")

@@ -55,6 +55,9 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
         return False
     if node and _fails_for_other_cause(key, found):
         return False
+    # A leader that keeps crashing responds for a while after each start.
+    if code == "LEADER_DOWN" and f"RESTART_LOOP.leader_crashes {after['leader']}" in found:
+        return False
     if key == QUORUM_LOST:
         return after["quorum"]["ok"]
     if code is None or (CATALOGUE[code].probes == () and code not in Trait.SKIPPED.codes):

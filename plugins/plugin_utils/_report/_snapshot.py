@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from .._findings._catalogue import Trait
 from .._observation._status import HealthStatus
 from ._types import ClusterSnapshot, NodeSummary
 
@@ -30,7 +29,7 @@ def missing_nodes(snapshot: ClusterSnapshot) -> list[str]:
     return [
         name
         for name, node in snapshot["nodes"].items()
-        if not node["connected"] and (Trait.SKIPPED.codes - {"STARTED_ELSEWHERE"}).isdisjoint(node["findings"])
+        if not node["connected"] and "MAINTENANCE" not in node["findings"]
     ]
 
 

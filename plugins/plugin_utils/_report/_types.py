@@ -63,6 +63,7 @@ class NodeSummary(t.TypedDict):
     keeps_jobs: t.NotRequired[t.Annotated[bool, "the keeper holds the jobs during a restart"]]
     embedded: t.NotRequired[t.Annotated[bool, "it has the embedded orchestrator, which starts no jobs"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
+    not_seen_working: t.NotRequired[t.Annotated[bool, "its GPUs are idle while work waits, and were not seen working"]]
 
 
 class ClusterSnapshot(t.TypedDict):
@@ -247,6 +248,7 @@ class PastCheck(t.TypedDict):
     causes: t.Annotated[list[str], "why nodes were not connected, as codes or in words, or `no node was reached`"]
     nodes: t.NotRequired[t.Annotated[dict[str, NodeAtCheck | None], "the changes since the last check; null: removed"]]
     problems: t.NotRequired[t.Annotated[dict[str, ProblemAtCheck | None], "the same, by their cause and their node"]]
+    follows_work: t.NotRequired[t.Annotated[bool, "it has verified the work of a run"]]
 
 
 class FindingHistory(t.TypedDict):
@@ -273,12 +275,15 @@ UncheckedReason = t.Literal["limit", "no_access", "maintenance", "skipped"]
 class Coverage(t.TypedDict):
     """What a check has seen of the cluster."""
 
-    complete: t.Annotated[bool, "`unchecked`, `partly_checked` and `unconfirmed` are empty"]
+    complete: t.Annotated[bool, "`unchecked`, `partly_checked`, `unconfirmed` and `not_seen_working` are empty"]
     nodes: t.Annotated[int, "all members, including those in maintenance"]
     unchecked: dict[str, UncheckedReason]
     partly_checked: t.Annotated[list[str], "the nodes on which a probe gave no result"]
     unconfirmed: t.Annotated[
         dict[str, str], "severe findings of earlier checks that were not seen to end, and when they were last seen"
+    ]
+    not_seen_working: t.Annotated[
+        list[str], "the nodes whose GPUs are idle while work waits, and were not seen working"
     ]
     gaps: t.Annotated[list[list[float]], "the periods without a check that ended in the last 24 hours; epoch seconds"]
 

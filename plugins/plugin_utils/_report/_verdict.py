@@ -79,12 +79,16 @@ def coverage(
         elif codes & {"PROBE_FAILED", "GPU_UNKNOWN"} or (node["connected"] and node.get("failed_probes")):
             partly_checked.append(name)
     unconfirmed = _unconfirmed(snapshot, history, now)
+    # The operator mutes the finding about a GPU that is idle on purpose.
+    muted = {item["node"] for item in snapshot["findings"] if item["code"] == "NO_WORK" and item.get("muted")}
+    idle = [name for name, node in snapshot["nodes"].items() if node.get("not_seen_working") and name not in muted]
     return {
-        "complete": not (unchecked or partly_checked or unconfirmed),
+        "complete": not (unchecked or partly_checked or unconfirmed or idle),
         "nodes": len(snapshot["nodes"]),
         "unchecked": unchecked,
         "partly_checked": partly_checked,
         "unconfirmed": unconfirmed,
+        "not_seen_working": idle,
         "gaps": _last_day.gaps((check["time"] for check in history.get("checks", [])), now),
     }
 
@@ -112,7 +116,10 @@ def limits(covered: Coverage, snapshot: ClusterSnapshot, now: float) -> list[str
     if _snapshot.checked_none(snapshot) or not snapshot.get("evaluated", True):
         return []
     nodes: dict[UncheckedReason, list[str]] = {}
+    alerting = {finding["node"] for finding in snapshot["findings"] if _history.is_severe(finding)}
     for name, reason in covered["unchecked"].items():
+        if reason == "skipped" and name in alerting:
+            continue
         is_down = reason == "maintenance" and not snapshot["nodes"][name]["connected"]
         nodes.setdefault(reason, []).append(f"{name} (not connected)" if is_down else name)
     sentences = []
@@ -125,6 +132,8 @@ def limits(covered: Coverage, snapshot: ClusterSnapshot, now: float) -> list[str
         sentences.append(f"Skipped, without alerts: {_text.join_names(nodes['skipped'], MAX_NAMES)}.")
     if covered["partly_checked"]:
         sentences.append(f"A probe gave no result on {_text.join_names(covered['partly_checked'], MAX_NAMES)}.")
+    if idle := [name for name in covered["not_seen_working"] if name not in alerting]:
+        sentences.append(f"Idle while work waits, and not seen working lately: {_text.join_names(idle, MAX_NAMES)}.")
     if covered["unconfirmed"]:
         findings = [key.replace(" ", " on ", 1) for key in covered["unconfirmed"]]
         last_seen = _last_day.clock(epoch_seconds(max(covered["unconfirmed"].values())) or 0.0, now)

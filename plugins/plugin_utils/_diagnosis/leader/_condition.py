@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import statistics
 import typing as t
 
 from ....module_utils._cluster.self_report import SelfReport
@@ -18,6 +19,8 @@ from ..node import _crashes, _machine, _protection
 
 #: The leader's memory is low from this percentage, because it also runs exports and evaluations.
 MEMORY_PERCENT = 90.0  # MEMORY_KILLS.leader_low
+# A process has to run for at least this many seconds to end a crash loop.
+RECOVERED_SECONDS = 60.0
 
 
 def find(view: ClusterView) -> t.Iterator[Finding]:
@@ -52,7 +55,10 @@ def _restarts(leader: str, report: SelfReport, view: ClusterView) -> list[Findin
         known["new_processes"] if known and known["leader"] == leader else 0,
     )
     cause: Cause
-    if crashes >= _crashes.LOOP_CRASHES and uptime < max(_crashes.LOOP_SECONDS, 2 * log.crashed_after[-1]):
+    if crashes >= _crashes.LOOP_CRASHES:
+        # The last lifetime includes the time that the operator took for the fix.
+        if uptime >= max(RECOVERED_SECONDS, 2 * statistics.median(log.crashed_after[-_crashes.LOOP_CRASHES :])):
+            return []
         cause = "RESTART_LOOP.leader_crashes"
         evidence = f"it has restarted {crashes} times in the last hour without a clean shutdown"
     elif (crashes or not log.paths) and new_processes >= _crashes.LOOP_CRASHES:

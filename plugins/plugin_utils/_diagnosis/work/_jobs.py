@@ -17,7 +17,7 @@ from .._activity import Period
 from .._view import ClusterView
 from ..node import _gpus
 from . import _leaders_list, _logs, _requests
-from ._workers import Work, takes_work, work_of
+from ._workers import Work, disabled_work, takes_work, work_of
 
 #: An empty queue and CPU jobs are no faults, unless GPUs stay unused for this multiple of `p2p_idle_limit`.
 LONG_IDLE_FACTOR = 6  # NO_WORK.gpu_unused
@@ -94,6 +94,25 @@ def has_job(view: ClusterView, work: Work, name: str, _since: float) -> bool:
         return False
     is_used_by_others = not any(node["jobs"].values()) and computes(view, work, name)
     return is_used_by_others or work.has_uncounted_work(name) or not _gpus.has_no_lasting_job(node)
+
+
+def last_work(view: ClusterView, work: Work) -> dict[str, float]:
+    """Return when a check last saw each node's GPUs with a job."""
+    result = {name: moment for name, moment in view.earlier["worked_at"].items() if name in view.members}
+    for name, node in work.nodes.items():
+        if _gpus.count(node, view.cluster["hosts"][name]) and has_job(view, work, name, 0.0):
+            result[name] = work.now
+    return result
+
+
+def not_seen_working(view: ClusterView, work: Work) -> t.Iterator[str]:
+    """Yield each node that is idle while work for it waits, unless a recent check shows that it is between two jobs."""
+    for name in work.nodes if work.limit < float("inf") else ():
+        is_idle = name in view.activity["idle"] and view.activity["idle"][name]["seen"] == work.now
+        has_worked = abs(work.now - view.activity["worked_at"].get(name, 0.0)) <= _activity.MAX_GAP
+        disabled = disabled_work(view.cluster["hosts"][name])
+        if is_idle and not has_worked and any(work.waiting_for(name, kind) for kind in work.types.keys() - disabled):
+            yield name
 
 
 def _held_memory(node: Observation) -> int:

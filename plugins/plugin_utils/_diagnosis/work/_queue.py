@@ -151,8 +151,7 @@ def has_training_for(work: Work, name: str) -> bool:
     items = work.types.get("training")
     if items is None:
         return False
-    reserved = sum(count for target, count in items["reserved_for"].items() if target != name)
-    return items["waiting"] > reserved and (items["oldest_waiting_age"] or 0.0) >= LONG_WAIT_SECONDS
+    return work.waiting_for(name, "training") > 0 and (items["oldest_waiting_age"] or 0.0) >= LONG_WAIT_SECONDS
 
 
 def _last_finished_training(view: ClusterView) -> float:

@@ -32,6 +32,7 @@ def with_activity(view: ClusterView) -> ClusterView:
         "models": _models.updated(view, work),
         "unserved": _requests.periods(view, work),
         "idle": _jobs.idle_periods(view, work),
+        "worked_at": _jobs.last_work(view, work),
         "unused": _jobs.unused_periods(view, work),
         "queue_full": _queue.full_period(view, work),
     }

@@ -41,6 +41,11 @@ class Work(t.NamedTuple):
         """Return the finished trainings of a node that the leader still lists."""
         return [item for item in self.queue["trainings"] if item["node"] == name] if self.queue else []
 
+    def waiting_for(self, name: str, kind: str) -> int:
+        """Return how many items of a type wait that are not reserved for another node."""
+        items = self.types[kind]
+        return items["waiting"] - sum(count for target, count in items["reserved_for"].items() if target != name)
+
     def has_room(self, name: str) -> bool:
         """Return whether a node is known to do nothing but self-play."""
         node = self.nodes[name]

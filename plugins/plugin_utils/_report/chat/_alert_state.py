@@ -62,9 +62,14 @@ def parse_state(data: object) -> AlertState:
     )
     if not isinstance(data, dict) or data.get("format") not in (1, 2, FORMAT):
         return empty
-    state = _validation.checked({**empty, "summarized": data.get("at"), **data, "format": FORMAT}, AlertState)
-    if state is None or data["format"] == FORMAT:
-        return state or empty
+    fields = {**empty, "summarized": data.get("at"), **data, "format": FORMAT, "unrecorded": []}
+    state = _validation.checked(fields, AlertState)
+    if state is None:
+        return empty
+    if data["format"] == FORMAT:
+        stored = data.get("unrecorded", [])
+        checks = _history.valid_checks(stored)
+        return {**state, "unrecorded": checks} if isinstance(stored, list) and len(checks) == len(stored) else empty
     earlier = _validation.checked({"appeared": {}, **data}, _EarlierState)
     return _migrated(state, earlier) if earlier else empty
 

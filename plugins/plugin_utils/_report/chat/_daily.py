@@ -11,7 +11,7 @@ import typing as t
 from ..._base import _text
 from .. import _resolution
 from .._types import ClusterSnapshot
-from ..record import _durations, _hours, _last_day
+from ..record import _durations, _gaps, _hours, _last_day
 from ..record._hours import format_hours
 from ..record._record import DAY, Check
 from . import _markup, _problem_text
@@ -28,13 +28,17 @@ class Episode(t.NamedTuple):
 
     key: str
     checks: list[Check]
-    # When the next check saw it gone, or None if none has.
+    # The next check that saw it gone, if any has. If a gap lies in between, it ends where that begins.
+    gone_in: Check | None
     ended_at: float | None
     has_lasted: bool
 
 
-def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequence[str]) -> str:
-    """Return the message about the 24 hours before the last check. `ending` describes the present."""
+def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequence[str], summarized: float) -> str:
+    """Return the message about the 24 hours before the last check.
+
+    `ending` describes the present. `summarized` is the time of the previous such message, or 0.
+    """
     now = checks[-1].time
     episodes = [episode for episode in _episodes(checks) if episode.checks[-1].time >= now - DAY]
     # A problem that the last check has found may still last.
@@ -42,6 +46,7 @@ def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequenc
     brief = _brief([episode for episode in over if not episode.has_lasted], snapshot)
     account = [_markup.prose(line, LINE_LENGTH) for line in (*_account(checks), *brief)]
     watched = [episode for episode in episodes if episode.has_lasted and _is_medium_cause(episode)]
+    watched = [episode for episode in watched if not _is_settled(episode, summarized or now)]
     for figures in FIGURES_PER_CAUSE:
         message = "\n".join([*account, *_watch(watched, now, figures), *ending])
         if len(message) <= _markup.MAX_LENGTH:
@@ -57,10 +62,10 @@ def _account(checks: t.Sequence[Check]) -> list[str]:
     times = [check.time for check in checks if check.nodes]
     gaps = _last_day.gaps(times, now)
     reasons = [_last_day.describe_gaps(gaps, now)] if gaps else []
-    if not hours.total:
+    if not (hours.checked or hours.unknown):
         return [f"Last 24 h: {reason}." for reason in reasons]
     period = "Last 24 h" if now - times[0] > DAY - _hours.HOUR else f"Since {clock(times[0], now)}"
-    lines = [f"{period}: the GPUs worked for {format_hours(hours.worked)} of {format_hours(hours.total)} hours."]
+    lines = [f"{period}: the GPUs {hours.describe_work()}."]
     if lost := {key: length for key, length in hours.lost.items() if format_hours(length) != "0"}:
         lines.append(f"Lost: {_losses(lost)}.")
     if hours.unknown or reasons:
@@ -102,14 +107,21 @@ def _episodes(checks: t.Sequence[Check]) -> t.Iterator[Episode]:
     """Yield the episodes of the problems that checks have found in the last day."""
     recent = [check for check in checks if check.time >= checks[-1].time - DAY]
     for key in dict.fromkeys(key for check in recent for key in check.problems):
+        gap_starts = {end: start for start, end in _gaps.of_problem(key, checks)}
         verified = [number for number, check in enumerate(checks) if check.found(key) or key not in check.problems]
         for is_found, group in itertools.groupby(verified, key=lambda number: key in checks[number].problems):
             numbers = list(group)
             if is_found:
                 windows = (checks[max(0, number + 1 - _durations.WINDOW) : number + 1] for number in numbers)
                 has_lasted = any(_durations.has_lasted(key, window) for window in windows)
-                ended_at = next((check.time for check in checks[numbers[-1] :] if key not in check.problems), None)
-                yield Episode(key, [checks[number] for number in numbers], ended_at, has_lasted)
+                gone_in = next((check for check in checks[numbers[-1] :] if key not in check.problems), None)
+                ended_at = gap_starts.get(gone_in.time, gone_in.time) if gone_in else None
+                yield Episode(key, [checks[number] for number in numbers], gone_in, ended_at, has_lasted)
+
+
+def _is_settled(episode: Episode, summarized: float) -> bool:
+    """Return whether a run has fixed a problem, or it was over before the time that this message covers."""
+    return episode.gone_in is not None and (episode.gone_in.follows_work or episode.gone_in.time <= summarized)
 
 
 def _is_medium_cause(episode: Episode) -> bool:
@@ -124,7 +136,8 @@ def _brief(episodes: t.Iterable[Episode], snapshot: ClusterSnapshot) -> list[str
     for episode in episodes:
         problem, (cause, _space, node) = episode.checks[0].problems[episode.key], episode.key.partition(" ")
         if problem["stall"]:
-            stalls.setdefault(problem["stall"]["node"], []).append(problem["stall"]["seconds"])
+            for stall in filter(None, (check.problems[episode.key]["stall"] for check in episode.checks)):
+                stalls.setdefault(stall["node"], []).append(stall["seconds"])
         elif problem["status"] == "severe" and not problem["is_symptom"]:
             sightings.setdefault(cause, []).extend([node] * len(episode.checks))
     parts = []

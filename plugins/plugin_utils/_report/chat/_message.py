@@ -30,6 +30,8 @@ class Message(t.NamedTuple):
     checks: t.Sequence[Check]
     since: t.Mapping[str, float]
     terminal: Terminal | None
+    # When the last daily message was delivered, or 0 if there was none.
+    summarized: float
 
     def news(
         self, new: t.Sequence[str], resolved: t.Sequence[str], missed: t.Sequence[str], notes: t.Sequence[str]
@@ -71,7 +73,7 @@ class Message(t.NamedTuple):
             present += _headline.coverage_lines(report) if has_problem else _headline.lines(report)
         ending = [_markup.prose(line, LINE_LENGTH) for line in present[:MAX_PRESENT_LINES]]
         ending += [] if news else [*self._state(), *notes]
-        daily = _daily.text(self.checks, report["after"], ending) if report else "\n".join(ending)
+        daily = _daily.text(self.checks, report["after"], ending, self.summarized) if report else "\n".join(ending)
         return "\n\n".join(filter(None, [news, daily]))
 
     def _blocks(self, new: t.Sequence[str]) -> list[Block]:
@@ -96,16 +98,15 @@ class Message(t.NamedTuple):
         if not ended:
             return lines
         lasted = {
-            key: _durations.ended(key, self.checks) - self.since[key] if key in self.since else None for key in ended
+            key: _durations.length(key, self.checks, self.since[key]) if key in self.since else _durations.Length()
+            for key in ended
         }
         resolutions = _problem_text.resolution_lines(lasted, self.checks[-1])
         if len(resolutions) <= MAX_RESOLUTIONS:
             return [*lines, *resolutions]
-        longest = _hours.duration(max(seconds or 0.0 for seconds in lasted.values()))
-        return [
-            *lines,
-            _markup.prose(f"🟢 Over after up to {longest}. (resolved: {_problem_text.listed(ended)})", 2 * LINE_LENGTH),
-        ]
+        longest = max(lasted.values())
+        after = _problem_text.after(longest) if longest.has_gap else f" after up to {_hours.duration(longest.seconds)}"
+        return [*lines, _markup.prose(f"🟢 Over{after}. (resolved: {_problem_text.listed(ended)})", 2 * LINE_LENGTH)]
 
     def _state(self) -> list[str]:
         """Return a line with the counts of GPUs, nodes and voters."""

@@ -19,6 +19,7 @@ from .._report import FindingGroup
 from .._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from .._types import Report, ReportedFinding
 from ..record import _checks, _hours
+from ..record._durations import Length
 from ..record._record import DAY, Check
 from . import _markup
 from ._terminal import Terminal
@@ -175,7 +176,14 @@ def since(moment: float, now: float) -> str:
     return f"since {clock(moment, now)}"
 
 
-def resolution_lines(lasted: t.Mapping[str, float | None], check: Check) -> list[str]:
+def after(length: Length) -> str:
+    """Return a text such as ` after 2 h`, or an empty one if no check has seen the problem last."""
+    if not length.seconds:
+        return ""
+    return f" after {'at least ' if length.has_gap else ''}{_hours.duration(length.seconds)}"
+
+
+def resolution_lines(lasted: t.Mapping[str, Length], check: Check) -> list[str]:
     """Describe the alerts that close, with one line for the nodes that have had the same problems for the same time."""
     remaining = {_history.without_cause(key): key.partition(" ")[0] for key in check.problems if check.found(key)}
     subjects: dict[tuple[str, str], list[str]] = {}
@@ -184,10 +192,10 @@ def resolution_lines(lasted: t.Mapping[str, float | None], check: Check) -> list
         subjects.setdefault((node, "" if node else key), []).append(key)
     nodes: dict[tuple[tuple[str, ...], str, str], list[str]] = {}
     for (node, _key), keys in subjects.items():
-        seconds = max(lasted[key] or 0.0 for key in keys)
+        longest = max(lasted[key] for key in keys)
         rest = next(filter(None, (remaining.get(_history.without_cause(key)) for key in keys)), "")
         causes = tuple(key.partition(" ")[0] for key in keys)
-        nodes.setdefault((causes, f" after {_hours.duration(seconds)}" if seconds else "", rest), []).append(node)
+        nodes.setdefault((causes, after(longest), rest), []).append(node)
     return [_markup.prose(_resolution_line(*facts, on), TITLE_LENGTH) for facts, on in nodes.items()]
 
 

@@ -38,7 +38,7 @@ def of_run(report: Report, known: t.Iterable[str]) -> list[Check]:
     for snapshot, moment in snapshots if report["verified"] else [(report["after"], run["started"])]:
         checks.append(_check({**report, "after": snapshot}, epoch_seconds(moment) or 0.0, known))
         known = checks[-1].problems
-    return checks
+    return [*checks[:-1], checks[-1]._replace(follows_work=report["verified"])]
 
 
 def failed(moment: float, known: t.Iterable[str]) -> Check:
@@ -124,6 +124,9 @@ def _node(node: NodeSummary, causes: t.Sequence[ReportedFinding], shared_cause: 
     gpus, connection = node.get("gpus"), _node_table.state_of(node)
     total = gpus["total"] if gpus else 0 if "vitals" in node else None
     cause: str | None = causes[0]["cause_name"] if causes else None
+    if "NO_ORCHESTRATOR" in node["findings"] and connection == "DOWN":
+        # Its GPUs are those that earlier checks have counted.
+        return {**UNCHECKED, "state": "down", "cause": cause}
     if skipped := Trait.SKIPPED.codes.intersection(node["findings"]):
         return {**UNCHECKED, "cause": min(skipped)}
     if connection == "DOWN" or any("dead_leader" in finding for finding in causes):

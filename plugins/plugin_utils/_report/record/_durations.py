@@ -11,14 +11,24 @@ import typing as t
 from ..._findings._catalogue import CATALOGUE, Trait
 from .. import _resolution
 from .._types import ClusterSnapshot, ReportedFinding
+from . import _gaps
 from ._record import Check
 
 # A problem lasts if this many checks in a row have found it, or half of the last WINDOW checks.
 CHECKS, WINDOW = 2, 12
+# On a controller that sleeps between all checks, a problem lasts if it is still there after this many gaps.
+GAPS = 2
 # The heartbeats of a busy worker are often late.
 HEARTBEAT_CHECKS = 3
 # A check takes up to this many seconds, so it may see a stall that begins after its own time.
 CHECK_SECONDS = 120.0
+
+
+class Length(t.NamedTuple):
+    """How long a problem has lasted. With a gap, it may have lasted longer."""
+
+    seconds: float = 0.0
+    has_gap: bool = False
 
 
 def checks_needed(key: str, finding: ReportedFinding, snapshot: ClusterSnapshot) -> int:
@@ -69,7 +79,11 @@ def has_lasted(key: str, checks: t.Sequence[Check], open_alerts: t.Container[str
     if problem is None:
         return False
     in_a_row = _in_a_row(key, checks[-WINDOW:], open_alerts)
-    return len(in_a_row) >= problem["checks_needed"] or 2 * len(sightings(key, checks)) >= WINDOW
+    gap_ends = [end for start, end in _gaps.of_problem(key, checks[-WINDOW:]) if start >= in_a_row[-1].time]
+    series = [check for check in in_a_row if check.time >= max(gap_ends, default=0.0)]
+    if len(series) >= problem["checks_needed"] or len(gap_ends) >= GAPS:
+        return True
+    return 2 * len(sightings(key, checks)) >= WINDOW
 
 
 def sightings(key: str, checks: t.Sequence[Check]) -> list[Check]:
@@ -78,9 +92,10 @@ def sightings(key: str, checks: t.Sequence[Check]) -> list[Check]:
 
 
 def began(key: str, checks: t.Sequence[Check], open_alerts: t.Container[str] = ()) -> float:
-    """Return when a check first saw a problem that the last one has found."""
+    """Return when a check first saw a problem that the last one has found. Checks before a gap do not count."""
     earlier = sightings(key, checks) if comes_and_goes(key, checks) else []
-    return min(check.time for check in _in_a_row(key, checks, open_alerts) + earlier)
+    last_gap_end = max((end for _start, end in _gaps.of_problem(key, checks)), default=0.0)
+    return min(check.time for check in _in_a_row(key, checks, open_alerts) + earlier if check.time >= last_gap_end)
 
 
 def comes_and_goes(key: str, checks: t.Sequence[Check]) -> bool:
@@ -97,10 +112,12 @@ def has_ended(key: str, checks: t.Sequence[Check]) -> bool:
     return len(recent) == CHECKS and not (any(key in check.problems for check in recent) or comes_and_goes(key, checks))
 
 
-def ended(key: str, checks: t.Sequence[Check]) -> float:
-    """Return when a check first saw that a problem was gone for good."""
+def length(key: str, checks: t.Sequence[Check], since: float) -> Length:
+    """Return for how long checks have seen a problem that is gone for good."""
     gone = itertools.takewhile(lambda check: key not in check.problems, reversed(checks))
-    return min((check.time for check in gone), default=checks[-1].time)
+    ended = min((check.time for check in gone), default=checks[-1].time)
+    unseen = _gaps.seconds_within(_gaps.of_problem(key, checks), since, ended)
+    return Length(ended - since - unseen, has_gap=unseen > 0)
 
 
 def _in_a_row(key: str, checks: t.Sequence[Check], open_alerts: t.Container[str]) -> list[Check]:

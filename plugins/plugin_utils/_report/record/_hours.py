@@ -9,19 +9,15 @@ The state that a check has seen counts until the next check. If that is overdue,
 from __future__ import annotations
 
 import itertools
-import statistics
 import typing as t
 
 from ..._base import _text
 from .._types import NodeAtCheck
+from . import _gaps
 from ._durations import HEARTBEAT_CHECKS
 from ._record import DAY, UNCHECKED, Check
 
 HOUR = 3600.0
-# A gap is this many times the usual interval between checks, within these seconds. The longest schedule is an hour.
-GAP_INTERVALS, MIN_GAP, MAX_GAP = 2.5, 1800.0, 5400.0
-# The schedule may have changed, so this many intervals on each side of one show what was usual then.
-NEIGHBOURS = 6
 
 State = t.Literal["working", "idle", "down", "unknown"]
 
@@ -56,29 +52,23 @@ class GpuHours(t.NamedTuple):
     lost: dict[tuple[str, str | None], float]
 
     @property
-    def total(self) -> float:
-        """All GPU hours."""
-        return self.worked + self.unknown + sum(self.lost.values())
+    def checked(self) -> float:
+        """The GPU hours that checks have seen."""
+        return self.worked + sum(self.lost.values())
 
-
-def gaps(times: t.Iterable[float]) -> list[tuple[float, float]]:
-    """Return the start and the end of each period between checks that is too long to be called checked."""
-    periods = list(itertools.pairwise(sorted(set(times))))
-    lengths = [end - start for start, end in periods]
-    usual, result = statistics.median(lengths or [0.0]), []
-    for number, length in enumerate(lengths):
-        if length > MIN_GAP:
-            nearby = statistics.median(lengths[max(0, number - NEIGHBOURS) : number + NEIGHBOURS + 1])
-            if length > min(MAX_GAP, GAP_INTERVALS * max(usual, nearby)):
-                result.append(periods[number])
-    return result
+    def describe_work(self) -> str:
+        """Return a text such as `worked for 40 of 45 hours`. Hours that no check has seen do not count."""
+        if not self.checked:
+            return "were not checked"
+        ratio = f"worked for {format_hours(self.worked)} of {format_hours(self.checked)} hours"
+        return f"{ratio} that were checked" if self.unknown else ratio
 
 
 def periods(checks: t.Sequence[Check], start: float = 0.0) -> dict[str, list[Period]]:
     """Return the periods of each node, from `start` to the last check. That check has a period without a length."""
     complete = [check for check in checks if check.nodes]
     ends = [*(check.time for check in complete[1:]), *(check.time for check in checks[-1:])]
-    unchecked_from = {first for first, _last in gaps([*(check.time for check in complete), *ends])}
+    unchecked_from = {first for first, _last in _gaps.between([*(check.time for check in complete), *ends])}
     seen: dict[str, list[tuple[float, float, NodeAtCheck]]] = {}
     for check, end in zip(complete, ends):
         for name, node in check.nodes.items():

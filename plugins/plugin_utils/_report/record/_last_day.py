@@ -12,7 +12,7 @@ import typing as t
 from ....module_utils._cluster.view import epoch_seconds
 from ..._base import _text
 from .._types import ClusterSnapshot, PastCheck, Report
-from . import _hours
+from . import _gaps
 from ._record import DAY, MAX_CAUSES, NO_NODE, UNKNOWN
 
 SHOWN_OUTAGES = 3
@@ -20,7 +20,7 @@ SHOWN_OUTAGES = 3
 
 def gaps(times: t.Iterable[float], now: float) -> list[list[float]]:
     """Return the start and the end of each period without a check that reaches into the last 24 hours."""
-    return [[start, end] for start, end in _hours.gaps([*times, now]) if now - end < DAY]
+    return [[start, end] for start, end in _gaps.between([*times, now]) if now - end < DAY]
 
 
 def describe_gaps(periods: t.Sequence[t.Sequence[float]], now: float) -> str:
@@ -64,14 +64,27 @@ def _is_outage(check: PastCheck) -> bool:
 
 
 def _outages(checks: t.Sequence[PastCheck], complete: bool) -> list[str]:
-    """Describe each outage from the first check that saw it to the first that did not. Equal ones share a line."""
+    """Describe each outage from the first check that saw it to the first that did not. Equal ones share a line.
+
+    A gap ends an outage at the last check before it.
+    """
+    gap_starts = {start for start, _end in _gaps.between(check["time"] for check in checks)}
     times: dict[str, list[str]] = {}
-    for is_outage, group in itertools.groupby(enumerate(checks), key=lambda pair: _is_outage(pair[1])):
-        numbers = [number for number, _check in group]
-        if is_outage:
-            series, later = checks[numbers[0] : numbers[-1] + 1], checks[numbers[-1] + 1 :]
-            end = clock(later[0]["time"]) if later else "now"
-            times.setdefault(_describe(series), []).append(f"{clock(series[0]['time'])} to {end}")
+    series: list[PastCheck] = []
+    for check, following in itertools.zip_longest(checks, checks[1:]):
+        if not _is_outage(check):
+            continue
+        series.append(check)
+        if check["time"] in gap_starts:
+            end = f"{clock(check['time'])} or later"
+        elif following is None:
+            end = "now"
+        elif _is_outage(following):
+            continue
+        else:
+            end = clock(following["time"])
+        times.setdefault(_describe(series), []).append(f"{clock(series[0]['time'])} to {end}")
+        series = []
     if complete:
         return [f"{', '.join(spans)}: {what}" for what, spans in times.items()]
     described = [f"{_spans(spans)}: {what}" for what, spans in times.items()]

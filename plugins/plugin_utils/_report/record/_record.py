@@ -49,6 +49,8 @@ class Check(t.NamedTuple):
     down_count: int = 0
     had_leader: bool = True
     causes: t.Sequence[str] = ()
+    # It has verified the work of a run.
+    follows_work: bool = False
 
     def found(self, key: str) -> ProblemAtCheck | None:
         """Return a problem if this check has found it."""
@@ -63,7 +65,7 @@ def load(stored: t.Iterable[PastCheck]) -> list[Check]:
         nodes = _applied(checks[-1].nodes, entry.get("nodes", {}))
         problems = _applied(checks[-1].problems, entry.get("problems", {}))
         summary = entry["down"], entry["down_count"], entry["had_leader"], entry["causes"]
-        checks.append(Check(entry["time"], nodes, problems, *summary))
+        checks.append(Check(entry["time"], nodes, problems, *summary, entry.get("follows_work", False)))
     return checks[1:]
 
 
@@ -87,6 +89,8 @@ def store(checks: t.Sequence[Check]) -> list[PastCheck]:
                 "problems": _changes(previous.problems, problems),
             }
         )
+        if check.follows_work:
+            stored[-1]["follows_work"] = True
         previous = check._replace(problems=problems)
     return stored
 

@@ -90,12 +90,10 @@ def _describe(period: Period) -> str:
 
 
 def _summary(hours: _hours.GpuHours) -> str:
-    if not hours.total:
+    if not (hours.checked or hours.unknown):
         return ""
-    worked, total, lost, unknown = map(
-        _hours.format_hours, (hours.worked, hours.total, sum(hours.lost.values()), hours.unknown)
-    )
-    return f"The GPUs worked for {worked} of {total} hours. {lost} h were lost, and {unknown} h were not checked."
+    lost, unknown = map(_hours.format_hours, (sum(hours.lost.values()), hours.unknown))
+    return f"The GPUs {hours.describe_work()}. {lost} h were lost, and {unknown} h were not checked."
 
 
 def _losses(by_node: t.Mapping[str, t.Sequence[Period]]) -> list[str]:

@@ -79,7 +79,7 @@ def test_hours_without_a_check_are_unknown_even_between_two_that_saw_an_outage(c
     check(*down(A), gpus=BUSY)
     check.now += 9.5 * 3600
     assert daily_after(check, 1, *down(A))[:3] == [
-        "Last 24 h: the GPUs worked for 69.5 of 120 hours.",
+        "Last 24 h: the GPUs worked for 69.5 of 70 hours that were checked.",
         f"Lost: 0.5 h on {A} (SERVICE_DOWN).",
         "Unknown: 50 h; no check ran from 03:30 to 13:30.",
     ]
@@ -104,7 +104,7 @@ def only_ssh_fails(diagnosis):
 )
 def test_hours_in_which_a_check_did_not_see_a_gpu_are_unknown(check, findings, more, hours):
     lines = daily_after(check, 4, *findings, **more)
-    assert lines[0] == f"Last 24 h: the GPUs worked for {120 - hours} of 120 hours."
+    assert lines[0] == f"Last 24 h: the GPUs worked for {120 - hours} of {120 - hours} hours that were checked."
     assert lines[1].startswith(f"Unknown: {hours} h")
 
 

@@ -123,7 +123,7 @@ def test_the_hours_of_the_daily_message_are_those_of_the_truth(outages, sleep):
     incidents = [lasting(kind, node, *times) for (kind, *times), node in zip(outages, FEW_WORKERS)]
     asleep = [lasting("mac_asleep", MAC, *sleep)] if sleep else []
     daily = MonitoredCluster([*incidents, *asleep], FEW_WORKERS).play(DAY).messages[-1][1]
-    worked, total = map(float, re.search(r"worked for ([\d.]+) of ([\d.]+) hours", daily).groups())
+    worked, checked = map(float, re.search(r"worked for ([\d.]+) of ([\d.]+) hours", daily).groups())
     unknown = float(re.search(r"Unknown: ([\d.]+) h", daily)[1]) if sleep else 0.0
     lost = collections.Counter()
     for hours, numbers in re.findall(r"([\d.]+) h (?:each )?on lambda-gh200-(\S+) ", daily):
@@ -131,7 +131,7 @@ def test_the_hours_of_the_daily_message_are_those_of_the_truth(outages, sleep):
             {f"lambda-gh200-{number}": float(hours) for number in re.findall(r"\d", numbers.replace("..", "2"))}
         )
     interval = INTERVAL / HOUR
-    assert total == 24 * len(FEW_WORKERS) == worked + unknown + sum(lost.values())
+    assert checked == 24 * len(FEW_WORKERS) - unknown == worked + sum(lost.values())
     assert unknown == pytest.approx(sum(item.seconds for item in asleep) / HOUR * len(FEW_WORKERS), abs=3 * interval)
     assert lost == pytest.approx({item.node: item.seconds / HOUR for item in incidents}, abs=interval)
 
@@ -149,6 +149,7 @@ def test_a_month_has_its_outages_and_little_else():
         print(time.strftime("--- %a %d %b %H:%M", time.gmtime(START + moment)), text, sep="\n")
     counts = collections.Counter(kind_of(*message) for message in cluster.messages)
     print(dict(counts))
+    assert len(cluster.messages) <= 45
     assert (counts["daily"], counts["alert about an outage"], counts["end of an outage"]) == (30, 5, 5)
     # Two long stalls may happen to precede two checks in a row.
     assert counts["alert about stalls"] <= 3

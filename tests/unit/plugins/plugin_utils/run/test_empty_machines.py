@@ -8,7 +8,9 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _node_table, _report, _verdict
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _checks
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, report_cases
 
 TEXT = healthy.hosts_file(9)
 FRESH = "nebius-6"
@@ -46,8 +48,24 @@ def test_an_empty_machine_is_skipped_if_others_run_ringrifts_orchestrator(observ
     assert (
         FRESH not in judgement["touched"] and FRESH not in judgement["reachable"] and FRESH not in judgement["refused"]
     )
-    assert judgement["before"]["state"]["expected"] == 8 and FRESH not in judgement["before"]["state"]["missing"]
+    assert judgement["before"]["state"]["expected"] == 9 and FRESH in judgement["before"]["state"]["missing"]
     assert not any(FRESH in sentence for sentence in judgement["before"]["problems"])
+
+
+def test_a_worker_without_its_checkout_is_down(observed):
+    judged = judge(observed)
+    report = _report.build(judged["before"], None, {}, report_cases.RUN, cluster=judged["cluster"])
+    assert _headline.lines(report)[0] == "1 of 9 nodes is disconnected."
+    assert "without alerts" not in " ".join(_headline.lines(report))
+    assert _node_table.rows_by_node(report["after"], _verdict.coverage_of(report))[FRESH][2] == "DOWN"
+    (check,) = _checks.of_run(report, ())
+    assert check.nodes[FRESH] == {"state": "down", "cause": "NO_ORCHESTRATOR.worker", "gpus": None, "working": 0}
+    assert check.problems[f"NO_ORCHESTRATOR.worker {FRESH}"]["status"] == "severe"
+
+
+def test_maintenance_takes_an_empty_machine_out_of_the_count(observed):
+    before = judge(observed, maintenance={FRESH: "not set up yet"})["before"]
+    assert (before["state"]["expected"], before["nodes"][FRESH]["findings"]) == (8, ["MAINTENANCE"])
 
 
 def test_an_empty_machine_is_skipped_if_the_run_is_limited_to_it(observed):

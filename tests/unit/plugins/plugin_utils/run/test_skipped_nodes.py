@@ -48,7 +48,7 @@ def test_a_machine_with_two_entries_keeps_its_name_and_keeps_running(kind, first
     again["observation"]["view"].update(observer=OTHER, answers=False, error=f"responds under the name {OWN}")
     judgement = judge({OTHER: again, **observed} if first else {**observed, OTHER: again}, TWICE)
     assert judgement["touched"] == [] and ("SAME_MACHINE", OTHER) in codes(judgement)
-    assert judgement["before"]["state"]["connected"] == judgement["before"]["state"]["expected"] == 9
+    assert (judgement["before"]["state"]["connected"], judgement["before"]["state"]["expected"]) == (9, 10)
     assert not any(code == "NODE_ID_MISMATCH" for code, _node in codes(judgement))
 
 
