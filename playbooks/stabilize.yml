@@ -191,7 +191,9 @@
     - name: End here unless a task is about a Mac
       tags: *repairs
       ansible.builtin.meta: end_play
-      when: p2p_judged.macs | default({}) | length + (p2p_judged_again | default({})).macs | default({}) | length == 0
+      when: >-
+        p2p_judged.mac_handover is defined
+        or p2p_judged.macs | default({}) | length + (p2p_judged_again | default({})).macs | default({}) | length == 0
     - name: Restart the Mac
       tags: *repairs
       ansible.builtin.import_role:

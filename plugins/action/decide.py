@@ -50,6 +50,8 @@ class ActionModule(_task_context.RunAction):
             "end": lambda: self._end(state),
             "sharing": lambda: self._sharing(state, task_vars),
             "mac": lambda: as_data(_mac_outcome.turn(state, bool(_finalize.failures(state)))),
+            "mac_handover": lambda: as_data(_mac_outcome.handover_turn(state)),
+            "mac_role": lambda: {"refused": _waves.mac_failure(state)},
             "mac_confirmation": lambda: as_data(_mac_outcome.confirmation(state)),
             "purge": lambda: {"nodes": _fulfilment.uninstalled_nodes(state)},
             "paused": lambda: self._count_voters(state, "paused", task_vars["hostvars"]),

@@ -276,12 +276,19 @@ class _Check:
     def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:
         """Return the run plan. `text` replaces the run's own hosts file."""
         action, task_vars, state, setup = self.action, self.task_vars, self.state, self.setup
-        find_release = release_finder()
+        find_release, limit = release_finder(), str(task_vars.get("ansible_limit") or "")
         # A recovery has its own rules for `p2p_gone`, which may name a new machine or a voter without an entry.
         settings: Settings = {**setup["settings"], "p2p_gone": []} if state.recovers else setup["settings"]
+        if settings["p2p_leader"]:
+            cluster = _inputs.read_cluster(self.text, self.source, settings)
+            inputs = inputs._replace(controller_mac=_mac_check.controller_mac(state, cluster, limit))
+        keeps_nodes = state.only_restarts_macs and not self._moves_leader(settings, inputs)
         if state.only_restarts_macs:
-            # The Mac's part of a change of leader comes first, and changes no node.
-            settings = {**settings, "p2p_leader": "", "p2p_gone": []}
+            settings = {**settings, "p2p_gone": [], "p2p_force_restart": False}
+            if keeps_nodes:
+                settings["p2p_leader"] = ""
+            elif self.is_first:
+                inputs = inputs._replace(selected=None, only_moves_leader=True)
 
         def evaluate(generated_secrets: t.Mapping[str, str]) -> RunPlan:
             # A Mac alone gets the commit that the nodes run.
@@ -292,7 +299,7 @@ class _Check:
             )
 
         def is_applied(run_plan: RunPlan) -> bool:
-            changes_no_node = action._task.check_mode or state.only_diagnoses or state.only_restarts_macs
+            changes_no_node = action._task.check_mode or state.only_diagnoses or keeps_nodes
             if changes_no_node or inputs.previews is not None:
                 return False
             # New secrets are saved even for an outdated plan. Otherwise each plan would be made for different ones.
@@ -304,8 +311,16 @@ class _Check:
         if inputs.early or not _mac_check.applies(state):
             return run_plan
         facts = survey(self.text, self.source, settings, run_plan.get("selected", setup["scope"]), inputs)
-        run_plan = _run_plan.without_work(run_plan) if state.only_restarts_macs else run_plan
-        return _mac_check.with_macs(run_plan, facts, state, str(task_vars.get("ansible_limit") or ""))
+        run_plan = _run_plan.without_work(run_plan) if keeps_nodes else run_plan
+        return _mac_check.with_macs(run_plan, facts, state, limit)
+
+    def _moves_leader(self, settings: Settings, inputs: EvaluationInputs) -> bool:
+        """Return whether a run on the Mac alone has to give nodes their part in `p2p_leader`."""
+        if inputs.controller_mac is None:
+            return False
+        facts = survey(self.text, self.source, {**settings, "p2p_gone": []}, self.setup["scope"], inputs)
+        # The Mac follows that leader with the voters' newer file.
+        return not (facts.older_file and not facts.is_leader_edited)
 
     def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
         """Return the run plan and its description. If the saved plan no longer applies, the run plan has no work."""

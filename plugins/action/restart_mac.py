@@ -20,6 +20,8 @@ from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.execute import _mac_restart
 from ..plugin_utils._run.inputs import _inputs, _local_mac, _task_context
 
+HANDOVER_STABLE_SECONDS = 10.0
+
 
 class ActionModule(_task_context.RunAction):
     """Carries out the plan for the Mac whose turn it is."""
@@ -28,6 +30,8 @@ class ActionModule(_task_context.RunAction):
         self.validate_argument_spec({})
         state = RunState.load(task_vars)
         mac, settings = state.mac_turn["plan"], state.setup["settings"]
+        if "mac_handover" in state.plan:
+            mac = _with_edited_source(state, mac)
         has_new_code = mac["commit"] is not None
         order: _mac_restart.Order = {
             "name": state.mac_turn["name"],
@@ -39,6 +43,9 @@ class ActionModule(_task_context.RunAction):
             "timeout": settings["p2p_timeout"],
             "stable_for": max(settings["p2p_stable_for"], settings["p2p_soak"] if has_new_code else 0.0),
         }
+        if "mac_handover" in state.plan and mac["leader"] == order["name"]:
+            # Two nodes lead until the next step, and the run's verification watches the new process anyway.
+            order["stable_for"] = min(order["stable_for"], HANDOVER_STABLE_SECONDS)
         if self._task.check_mode:
             try:
                 return {"changed": True, "done": as_data(_mac_restart.preview(order))}
@@ -46,7 +53,34 @@ class ActionModule(_task_context.RunAction):
                 raise AnsibleActionFail(str(exc)) from exc
         if not state.leases.get("held"):
             raise AnsibleActionFail("This run holds no lease, so it does not restart the Mac.")
-        return dict(as_data(_mac_restart.run_detached(order)))
+        result = _mac_restart.run_detached(order)
+        if result.get("failed") and result.get("changed"):
+            result["is_down"] = not _responds(order["name"], mac["port"])
+        return dict(as_data(result))
+
+
+def _responds(name: str, port: int) -> bool:
+    try:
+        return _local_mac.request(_local_mac.agent_of(name), port, "/health") is not None
+    except (OSError, _local_mac.Elsewhere):
+        return False
+
+
+def _with_edited_source(state: RunState, mac: MacPlan) -> MacPlan:
+    """Return the plan with the operator's file as it is now, if only this run has changed that.
+
+    The run has corrected the file, and gossip may have brought the new leader's copy of it.
+    """
+    source, former = mac["hosts_source"], state.plan.get("former_preference")
+    try:
+        content, modified = _regular_file.read(source["path"]), os.path.getmtime(source["path"])
+        variants = [content, *([_inputs.set_preferred_leader(content, source["path"], former)] if former else [])]
+    except (OSError, _inputs.RunError) as exc:
+        raise AnsibleActionFail(str(exc)) from exc
+    digests = [hashlib.sha256(variant).hexdigest() for variant in variants]
+    if {source["digest"], state.plan["digest"], state.hosts_edit.get("digest")}.isdisjoint(digests):
+        return mac
+    return {**mac, "hosts_source": {**source, "digest": digests[0], "modified": max(modified, source["modified"])}}
 
 
 def _hosts_content(state: RunState, mac: MacPlan) -> str:

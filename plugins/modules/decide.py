@@ -36,13 +36,14 @@ options:
       - V(end) returns whether the run waits for the cluster, and which watchdogs are restored.
       - V(sharing) returns the hosts file that each node gets as the last step.
       - V(mac) returns the Mac that restarts after the nodes, and V(mac_confirmation) what the nodes then confirm.
+      - V(mac_handover) returns the Mac that restarts for a change of leader, and V(mac_role) why the run stops there.
       - V(purge) returns the nodes from which the collection has been uninstalled.
       - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
         the voters.
     type: str
     choices:
-      [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, mac, mac_confirmation, purge,
-       paused, resumed]
+      [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, mac, mac_confirmation,
+       mac_handover, mac_role, purge, paused, resumed]
     required: true
 """
 

@@ -104,7 +104,7 @@ options:
     default: []
   voters_needed:
     description: How many other voters must be alive before this one is stopped. The default is a majority of all
-      voters. RingRift's own orchestrator only needs V(2).
+      voters. RingRift's own orchestrator only needs V(2), which runs use for restarts that can't wait.
     version_added: 1.2.0
     type: int
   foreseen:

@@ -90,8 +90,9 @@ def choose_standby(cluster: Cluster, candidates: t.Mapping[str, Observation], bl
     def drawbacks(name: str) -> tuple[int, ...]:
         return (
             not _facts.responds(candidates[name]),
-            hosts[name]["role"] != "standby_coordinator",
+            # Followers keep dropping a leader that is not a voter.
             name not in cluster["voters"],
+            hosts[name]["role"] != "standby_coordinator",
             # A restart would kill its jobs.
             any(candidates[name]["jobs"].values()),
             declared.index(name) if name in declared else len(declared),

@@ -14,12 +14,16 @@ from .._observation._facts import Observations
 
 
 def find(
-    voters: t.Sequence[str], observations: Observations, startable: t.Container[str], hung: t.Container[str | None] = ()
+    voters: t.Sequence[str],
+    observations: Observations,
+    startable: t.Container[str],
+    hung: t.Container[str | None] = (),
+    planned: t.Container[str] = (),
 ) -> dict[str, str]:
     """Return why each running voter can't restart, even after the run has started the `startable` nodes.
 
     A voter with any sign of life counts as up, and so does a startable one that is not proven to be `hung`. The guard
-    decides those cases when it has its own evidence.
+    decides those cases when it has its own evidence. A `planned` restart needs a quorum of other voters.
     """
     if not _facts.runs_upstream(observations, {}):
         return {}
@@ -29,7 +33,8 @@ def find(
     available |= {name for name in voters if name in startable and name not in running}
 
     def may_stop(name: str) -> bool:
-        return guard.has_enough_voters(name, available, [voters], _facts.UPSTREAM_MIN_VOTERS)
+        minimum = None if name in planned else _facts.UPSTREAM_MIN_VOTERS
+        return guard.has_enough_voters(name, available, [voters], minimum)
 
     # Hung voters are back once they have restarted.
     available |= {name for name in running if name in startable and may_stop(name)}

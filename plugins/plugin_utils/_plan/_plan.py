@@ -67,6 +67,8 @@ class PlanOptions(t.TypedDict, total=False):
     limited: bool
     # Voters outside the limit that do not respond. The run will not repair them, so no node may depend on them.
     unresponsive: t.Collection[str]
+    # The unmanaged node that the run starts as the leader.
+    taking_over: str | None
 
 
 def validate_options(settings: PlanOptions) -> PlanOptions:
@@ -290,6 +292,8 @@ class _Planner:
 
     def _can_lead(self, name: str) -> bool:
         """Return whether a node's orchestrator runs, even if it responds too late, or the run can start it."""
+        if name == self.settings.get("taking_over"):
+            return True
         observation = self.observations.get(name)
         runs = _reachability.responds_locally(observation) or name in self.working
         return bool(observation and (runs or (name in self.changeable and _facts.has_orchestrator(observation))))

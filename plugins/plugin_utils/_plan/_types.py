@@ -88,3 +88,5 @@ class ClusterPlan(t.TypedDict):
     leader: str | None
     # The best replacement for the preferred leader.
     standby: str | None
+    # The unmanaged leader that the run makes step down.
+    stepping_down: t.NotRequired[str]

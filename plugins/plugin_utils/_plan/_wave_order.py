@@ -142,7 +142,7 @@ def with_canary(
 
 
 def with_needed_voters_first(
-    planned: t.Sequence[list[str]], voters: t.Sequence[str], alive: t.Iterable[str], minimum: int
+    planned: t.Sequence[list[str]], voters: t.Sequence[str], alive: t.Iterable[str], minimum: int | None
 ) -> list[list[str]]:
     """Bring missing voters back before each restart of a live voter that the guard would otherwise refuse."""
     remaining, up = list(planned), set(alive)

@@ -17,7 +17,7 @@ from .._findings._catalogue import Trait
 from . import _request, _result, _verdict
 from ._report import CLUSTER, FindingGroup, grouped, has_work
 from ._snapshot import checked_none, missing_nodes, quorum_status
-from ._types import Goal, Report, ReportedRun, SetupStep
+from ._types import ClusterSnapshot, Goal, Report, ReportedRun, SetupStep
 from ._webhook import URL_FILE
 
 # Repairs that need no node to be configured or restarted.
@@ -29,6 +29,7 @@ _MAY_RESTART_HEALTHY_NODES = (
     "orchestrator_update",
     "orchestrator_disable_rivals",
 )
+_SPLIT: tuple[_catalogue.Code, ...] = ("LEADER_DISAGREEMENT", "LEADER_FORCED", "LEADER_UNMANAGED")
 _OUTDATED_LEADER: tuple[_catalogue.Cause, ...] = ("REVISION_SKEW.leader_differs", "REVISION_SKEW.only_leader_is_old")
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
@@ -243,6 +244,18 @@ def _are_unmanaged(names: t.Iterable[str], report: Report) -> bool:
     return all(name in mapped and mapped[name]["provider"] in _providers.UNMANAGED for name in names)
 
 
+def _has_two_leaders(snapshot: ClusterSnapshot) -> bool:
+    return sum(bool(node.get("acts_as_leader")) for node in snapshot["nodes"].values()) > 1
+
+
+def _split_step(report: Report, findings: _OpenFindings) -> NextStep:
+    """Return the step that leaves one of several leaders."""
+    if findings.second_mac:
+        return _manual_step(findings.second_mac)
+    leaders = [name for name, node in report["after"]["nodes"].items() if node.get("acts_as_leader")]
+    return NextStep(f"{_text.join_names(leaders, 3)} lead side by side. Make one step down", _catalogue.STABILIZE)
+
+
 def _choose_step(report: Report) -> NextStep:
     """Return the step for the first condition that holds. The most urgent conditions come first."""
     run, after, findings = report["run"], report["after"], _OpenFindings(report)
@@ -255,11 +268,13 @@ def _choose_step(report: Report) -> NextStep:
         why = "Runs are paused. Ask whoever paused them to end the pause, then check again"
         return NextStep(why, _catalogue.DIAGNOSE, True)
     older_file = findings.has("HOSTS_FILE_OLDER") and (
-        findings.outage() or run.get("leader") or run.get("gone") or run.get("refusal")
+        findings.outage() or findings.is_split or run.get("leader") or run.get("gone") or run.get("refusal")
     )
-    if older_file:
+    # The Mac's restart brings the voters' file with it.
+    is_mac_restart = findings.second_mac and run.get("task") == "restart" and not run.get("leader")
+    if older_file and not is_mac_restart:
         # A run that must edit the hosts file is refused until then.
-        return findings.step_of("HOSTS_FILE_OLDER")
+        return _split_step(report, findings) if findings.second_mac else findings.step_of("HOSTS_FILE_OLDER")
     if run.get("required_step"):
         why, *command = run["required_step"]
         # Advice without a command is about this request.
@@ -275,6 +290,8 @@ def _choose_step(report: Report) -> NextStep:
     outage = findings.outage()
     if outage:
         return _manual_step(outage)
+    if findings.second_mac or (_has_two_leaders(after) and report["reached"] and not run["check_mode"]):
+        return _split_step(report, findings)
     busy = [name for group in findings.groups if group["code"] == "BUSY" for name in group["nodes"]]
     waiting = _result.remaining(report, *_result.WAITING) if "progress" in run else busy
     if _result.remaining(report, "skipped", "unknown", "maintenance") and not _result.remaining(report, "jobs"):
@@ -339,7 +356,11 @@ class _OpenFindings:
     """The findings that remain after a run, split by whether a run or the operator can resolve them."""
 
     def __init__(self, report: Report) -> None:
-        groups = [group for group in grouped(report["after"]) if not group["muted"]]
+        groups = grouped(report["after"])
+        # A mute silences the alert, but no repair can end this split.
+        self.second_mac = next((group for group in groups if group["cause_name"] == "LEADER_UNMANAGED.mac"), None)
+        self.is_split = _has_two_leaders(report["after"]) or any(group["code"] in _SPLIT for group in groups)
+        groups = [group for group in groups if not group["muted"]]
         groups = [group for group in groups if _needs_step(group)]
         gone = {name for group in groups if group["code"] == "MACHINE_GONE" for name in group["nodes"]}
         # A machine that no longer exists does not need to be made reachable.

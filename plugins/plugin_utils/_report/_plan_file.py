@@ -129,7 +129,8 @@ def build(
             content["left"] = {**content["left"], name: [mac["obstacle"]["detail"]]}
         elif mac["reason"]:
             code = [f"fast-forward the checkout to {mac['commit']}"] if mac["commit"] not in (None, mac["head"]) else []
-            restart = f"{'restart' if mac['pid'] else 'start'} the orchestrator after all other nodes, {mac['reason']}"
+            when = "" if "mac_handover" in run_plan else " after all other nodes"
+            restart = f"{'restart' if mac['pid'] else 'start'} the orchestrator{when}, {mac['reason']}"
             content["nodes"][name] = {"does": [*code, restart], "why": [], "wave": None, "jobs": None}
     plan: SavedPlan = _text.sanitize(content)
     plan["digest"] = _preconditions.digest({key: value for key, value in plan.items() if key != "digest"})

@@ -272,11 +272,19 @@ class LeaderPart(t.TypedDict):
 
 
 class Handover(t.TypedDict):
-    """A move of leadership from managed nodes that lead now to the `successor` of the run plan."""
+    """A move of leadership from the nodes that lead now to the `leader` of the run plan."""
 
     former: list[str]
     # The hosts file that the successor gets if it has to be reverted. None in a rollback, which reverts no node.
     hosts_file: HostsFileRequest | None
+
+
+class MacHandover(t.TypedDict):
+    """The place of the controller's own restart in a change of leader that also changes nodes."""
+
+    name: str
+    # The new leader, right after which the Mac steps down. Without one, the Mac restarts before all nodes.
+    after: str | None
 
 
 class Housekeeping(t.TypedDict, total=False):
@@ -330,7 +338,7 @@ class MacPlan(t.TypedDict):
     # Who should lead, and whether the Mac led at the check.
     leader: str | None
     led: bool
-    # The managed node that still has to step down or take over afterwards.
+    # The node from which it takes over, or for which it steps down.
     hands_over: str | None
     # In an update: the nodes' commit, the revision that the operator has requested, and the checkout's commit.
     commit: str | None
@@ -358,6 +366,9 @@ class OptionalPart(t.TypedDict, total=False):
     # In a rollback, each node gets the watchdogs back that this run and later ones have disabled.
     watchdogs_since: dict[str, str]
     handover: Handover
+    mac_handover: MacHandover
+    # The voters that only stop while a quorum of others is up, whatever `voters_needed` is.
+    planned_voters: list[str]
     # The `preferred_leader` that the operator's file keeps until the new leader has taken over.
     former_preference: str | None
     # The path of the hosts file on each node that gets the operator's file at the end.
@@ -434,6 +445,11 @@ class RestartRecord(t.TypedDict):
 def former_leaders(run_plan: RunPlan) -> list[str]:
     """Return the leaders that step down right after the new one has taken over."""
     return run_plan["handover"]["former"] if "handover" in run_plan else []
+
+
+def voters_needed(run_plan: RunPlan, name: str) -> int | None:
+    """Return how many other voters must be alive when this one stops. None means a quorum."""
+    return None if name in run_plan.get("planned_voters", ()) else run_plan["voters_needed"]
 
 
 def keeps_planned_order(run_plan: RunPlan) -> bool:

@@ -119,6 +119,8 @@ class MacResult(TaskResult, total=False):
     """The result of `restart_mac`. It has an obstacle if that has only shown just before the stop."""
 
     obstacle: MacObstacle
+    # The restart has failed, and no orchestrator responds on the Mac.
+    is_down: bool
 
 
 class NodeWait(t.TypedDict, total=False):

@@ -15,6 +15,11 @@
       run_once: true
       when: __p2p_judged.lease
 
+    - name: Give the Mac its new role before any node changes
+      ansible.builtin.include_tasks: mac_handover.yml
+      run_once: true
+      when: __p2p_judged.mac_handover is defined and not __p2p_judged.mac_handover.after
+
     - name: Correct GPU roles, relays and misspelt values in the hosts file
       ringrift.p2p.hosts_file:
         path: "{{ p2p_hosts_file }}"

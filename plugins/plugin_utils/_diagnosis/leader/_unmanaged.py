@@ -141,12 +141,16 @@ def _second_leaders(leader: str, view: ClusterView) -> list[Finding]:
     for name in sorted({*_presence.reported_leaders(views), *_presence.self_declared_leaders(views)} - {leader}):
         if view.is_managed(name) or _presence.presence_of(name, views) not in _presence.MAY_LEAD:
             continue
+        if name == view.plan.get("stepping_down"):
+            continue
         cause: Cause
+        failover = failover_command(name)
         if _mac_commands.is_mac(name, cluster):
             cause, command = "LEADER_UNMANAGED.mac", _mac_commands.restart(name)
+            failover = _mac_commands.set_leader(name, name)
         else:
             cause, command = "LEADER_UNMANAGED.other", _reset_command(name, cluster, observations)
-        names = {"machine": name, "leader": leader, "failover": failover_command(name)}
+        names = {"machine": name, "leader": leader, "failover": failover}
         evidence = [f"{name} acts as leader, but {leader} should lead"]
         findings.append(_findings.make(cause, name, evidence, names, first=command))
     return findings

@@ -92,6 +92,11 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         "leader_needs": needed,
         "unsolvable_problems": _leader_forecast.unresolved_problems(diagnosis, needed, work.restart),
     }
+    if survey.mac_move:
+        # The Mac's restart is a step that no finding knows of.
+        leadership["moves_leader"] = True
+        if diagnosis["state"]["quorum"]["ok"] and set(needed) <= set(work.restart):
+            leadership["unsolvable_problems"] = []
     effects = _effects(survey, desired._replace(nodes=nodes), work)
     return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, refusals, unprotectable=unprotectable)
 
@@ -196,13 +201,18 @@ def _safe_repairs(
     names = survey.scope if survey.repairs.is_partial else desired.nodes
     nodes = {name: desired.nodes[name] for name in names if name in desired.nodes}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
-    skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey.changeable, survey, diagnosis)}
+    startable = survey.changeable.keys() & survey.scope
+    skipped = {**skipped, **_work_limits.needed_voters(work.restart, startable, survey, desired, diagnosis)}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
     changed = {name: nodes[name] for name in {*work.configure, *work.restart} if name in nodes}
     broken = [name for name in work.restart if _job_risks.is_broken(name, diagnosis)]
     certain = work.restart - _work_limits.blocking_jobs(work.restart, broken, survey, nodes).keys()
     skipped = {**skipped, **_token_rollout.blocked_nodes(changed, certain, survey.observations, diagnosis["state"])}
     work, refusals = _node_work.plan_repairs(nodes, diagnosis, skipped), []
+    if survey.older_file:
+        reasons = ["it leads, and a run with an older hosts file does not change that (HOSTS_FILE_OLDER)"]
+        skipped.update(dict.fromkeys(_effects(survey, desired, work).stepping_down & survey.leaders, reasons))
+        work = _node_work.plan_repairs(nodes, diagnosis, skipped)
     if not (survey.settings["p2p_leader"] or survey.is_leader_edited):
         # The nodes' hosts files stay safe to write, so only the node that would become a second leader is skipped.
         effects = _effects(survey, desired, work)
@@ -223,7 +233,8 @@ def _effects(survey: Survey, desired: DesiredCluster, work: WorkPlan) -> _leader
     if not survey.runs_upstream:
         return _leader_change.Effects(survey.settings["p2p_leader"] or None)
     preferred, planned = survey.cluster["preferred_leader"], desired.plan["leader"]
-    return _leader_change.repair_effects(desired.nodes, work, preferred, planned, survey.is_leader_edited)
+    effects = _leader_change.repair_effects(desired.nodes, work, preferred, planned, survey.is_leader_edited)
+    return _leader_change.with_mac(effects, survey.mac_move)
 
 
 def _with_protection(
@@ -275,7 +286,7 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
         name for name in undone if not _node_work.are_files_unused(previews[name], observations[name]["running"])
     ]
     skipped = {
-        **_work_limits.needed_voters(stopped, undone, survey, diagnosis),
+        **_work_limits.needed_voters(stopped, undone, survey, desired, diagnosis),
         **_work_limits.skipped_voters(previews, survey),
         **_cluster_secrets.blocked_rollbacks(previews, observations),
     }

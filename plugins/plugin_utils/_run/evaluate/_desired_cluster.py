@@ -104,7 +104,12 @@ def _cluster_plan(survey: Survey) -> ClusterPlan:
         "unresponsive": survey.inputs.outside.keys() - responding - seen_by_others,
         "limited": any(_providers.is_managed(survey.cluster["hosts"][name]) for name in outside_limit),
     }
+    move = survey.mac_move
+    if move and move.takes_over:
+        options["taking_over"] = move.name
     plan = _inputs.make_plan(survey.cluster, survey.observations, options)
+    if move and not move.takes_over:
+        plan["stepping_down"] = move.name
     for name, edit in survey.learned_addresses.items():
         if name in changeable:
             plan["edits"].setdefault(name, {}).update(edit)

@@ -12,7 +12,17 @@ from ..._base._settings import Settings
 from ..._diagnosis._types import summarize
 from ..._report._run_types import RunPlan
 from ..inputs import _tags
-from . import _chosen_work, _commit_trial, _comparison, _early_start, _leader_change, _protect, _run_plan, _work_limits
+from . import (
+    _chosen_work,
+    _commit_trial,
+    _comparison,
+    _early_start,
+    _leader_change,
+    _leader_forecast,
+    _protect,
+    _run_plan,
+    _work_limits,
+)
 from ._desired_cluster import desired_cluster
 from ._desired_nodes import ReleaseFinder, SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
@@ -32,6 +42,8 @@ def evaluate(
     if selected is None and _tags.RepairSelection(settings.get("p2p_tags")).is_partial:
         unfiltered = survey(text, source, {**settings, "p2p_tags": None}, scope, inputs)
         selected = _selected_nodes(unfiltered, settings, settings_of, find_release)
+    if selected is None and inputs.only_moves_leader:
+        selected = _nodes_for_leader(survey(text, source, settings, scope, inputs), settings_of, find_release)
     scope = scope if selected is None else selected
     facts = survey(text, source, settings, scope, inputs)
     run_plan = _plan_run(facts, settings_of, find_release)
@@ -48,7 +60,7 @@ def evaluate(
     # The edit of the hosts file was refused, so the report must show the cluster as it is.
     unedited = survey(text, source, {**settings, "p2p_gone": [], "p2p_leader": ""}, scope, inputs)
     actual = _plan_run(unedited, settings_of, find_release)
-    return _refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
+    return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
 
 
 def _selected_nodes(
@@ -61,6 +73,17 @@ def _selected_nodes(
         return _protect.healthy_nodes(unfiltered.scope, diagnosis)
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     return repairs.nodes(unfiltered.scope, diagnosis["findings"], desired.plan["edits"])
+
+
+def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> list[str]:
+    """Return the nodes that have to change, so that only the requested node leads."""
+    desired = desired_cluster(unfiltered, settings_of, find_release)
+    needed = _leader_forecast.needed_restarts(_comparison.diagnose(unfiltered, desired, ()), desired.plan["leader"])
+    return [
+        name
+        for name in unfiltered.scope
+        if name in needed or name == desired.successor or desired.plan["nodes"][name]["steps_down"]
+    ]
 
 
 def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> RunPlan:
@@ -81,14 +104,14 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
         refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
-    run_plan = _refused(run_plan, refusals) if refusals else run_plan
+    run_plan = refused(run_plan, refusals) if refusals else run_plan
     if facts.inputs.early:
         # The first check can't prove that a former leader is down.
         run_plan["early"] = [] if facts.is_leader_edited else _early_start.workers_to_start(run_plan, desired.plan)
     return run_plan
 
 
-def _refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
+def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
     """Return the run plan without work, and with the reasons for that as its first problems."""
     before = run_plan["before"]
     problems = list(dict.fromkeys([*refusals, *before["problems"]]))

@@ -38,6 +38,14 @@ class Effects(t.NamedTuple):
     prepares_leader: bool = False
 
 
+class MacMove(t.NamedTuple):
+    """The part that the controller, a Mac, has in a requested change of leader."""
+
+    name: str
+    # Otherwise, it steps down.
+    takes_over: bool
+
+
 class Obstacles(t.NamedTuple):
     """What may keep a run from changing a node."""
 
@@ -145,6 +153,15 @@ def repair_effects(
     )
 
 
+def with_mac(effects: Effects, move: MacMove | None) -> Effects:
+    """Add the restart of the Mac to the effects of the work on the nodes."""
+    if move is None:
+        return effects
+    if move.takes_over:
+        return effects._replace(taking_over=effects.taking_over | {move.name})
+    return effects._replace(stepping_down=effects.stepping_down | {move.name})
+
+
 def refusals(
     effects: Effects,
     leaders: frozenset[str],
@@ -212,9 +229,7 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
     reason = f"{role}, and runs cannot configure it."
     if not _mac_commands.is_mac(leader, cluster):
         return Refusal(f"{reason} Set it as `preferred_leader` in its own hosts file and restart it, then run again.")
-    return Refusal(
-        f"{role}.", f"To make {leader} lead, begin with this on it", _mac_commands.set_leader(leader, leader)
-    )
+    return Refusal(f"{role}.", f"To make {leader} lead, run this on it", _mac_commands.set_leader(leader, leader))
 
 
 def _why_still_leading(

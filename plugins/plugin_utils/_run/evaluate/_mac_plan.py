@@ -19,14 +19,13 @@ from ..._base import _text
 from ..._base._command import NO_COMMAND, Command, required_step
 from ..._base._settings import Task
 from ..._diagnosis import _mac_commands
-from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._observation import _facts
 from ..._report import _job_text, _request
-from ..._report._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once
+from ..._report._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..inputs import _inputs
 from ..inputs._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
-from . import _job_risks
+from . import _job_risks, _run_plan
 from ._survey import Survey
 
 # `setup` restarts the Mac for these causes, with the reason that the plan shows.
@@ -42,11 +41,11 @@ _WORK_KEYS = ("role", "training_enabled", "selfplay_enabled")
 class MacRequest(t.NamedTuple):
     """What the operator has asked for."""
 
-    task: Task
+    task: Task | None
     # The Macs in the limit, and those of them without which the request is not fulfilled on any controller.
     selected: t.Sequence[str]
     named: t.Container[str]
-    # The limit has no managed node, and the `p2p_leader` of such a run.
+    # The limit has no managed node, and the `p2p_leader` for which the run may restart the Mac.
     is_alone: bool
     leader: str
     # The commit that the operator has typed, if it is known.
@@ -156,9 +155,9 @@ class _Decision:
     ) -> None:
         self.name, self.request, self.survey, self.run_plan, self.earlier = name, request, survey, run_plan, earlier
         self.source, preferred = _clusters_hosts_file(survey)
-        self.leader = (request.leader or preferred) if survey.runs_upstream else None
+        self.leader = preferred if survey.runs_upstream else None
         self.others_lead = sorted(survey.leaders - {name})
-        if earlier is None:
+        if earlier is None and not survey.mac_move:
             # The nodes' own repairs come first.
             repaired = {node for node, work in run_plan["nodes"].items() if work["reset_leader"]}
             successor = set(filter(None, [run_plan["successor"]]))
@@ -166,14 +165,14 @@ class _Decision:
         self.commit = (
             commit_of_nodes(survey, earlier.plan if earlier else run_plan) if request.task == "update" else None
         )
-        # The operator has to finish the change of leader on this node.
+        self.moves = survey.mac_move is not None and survey.mac_move.name == name
         self.hands_over = self._counterpart()
 
     def _counterpart(self) -> str | None:
-        """Return the node that still has to step down or take over after the Mac has got its role."""
+        """Return the node that has to step down or take over if the Mac gets its role."""
         if self.leader == self.name:
             return next(iter(self.others_lead), None) if self.request.leader or not self._leads() else None
-        is_needed = self.leader not in self.others_lead and (self.request.leader or self._leads())
+        is_needed = self.leader not in self.others_lead and (self.moves or self._leads())
         return self.leader if is_needed else None
 
     def _leads(self) -> bool:
@@ -202,7 +201,10 @@ class _Decision:
     def for_mac(self, mac: LocalMac) -> MacPlan | None:
         """Return the plan for the Mac that is the controller, or None if the request is not about it."""
         is_unused = mac.pid is None and self.leader != self.name and self.name not in self.request.named
-        if is_unused and self.request.task != "restart":
+        has_moved = self.earlier is not None and self.name in self.earlier.plan.get("macs", {})
+        if is_unused and self.request.task != "restart" and not self.moves:
+            return None
+        if self.request.task is None and not (self.moves or has_moved):
             return None
         reason = self._reason(mac)
         if not reason and self.request.task == "setup" and not (self.earlier and self.earlier.plan.get("macs")):
@@ -211,7 +213,9 @@ class _Decision:
 
     def _reason(self, mac: LocalMac) -> str:
         """Return why the Mac has to restart, or an empty string."""
-        if self.request.task == "restart":
+        if self.moves:
+            return "so that it takes over" if self.leader == self.name else "so that it steps down"
+        if self.request.task in ("restart", None):
             first = self.earlier.plan.get("macs", {}).get(self.name) if self.earlier else None
             return "" if first and mac.pid not in (None, first["pid"]) else "as requested"
         if self.request.task == "update":
@@ -269,21 +273,20 @@ class _Decision:
             return obstacle("the nodes have a newer hosts file (HOSTS_FILE_OLDER), so its role is unknown")
         if not (self.hands_over and leader):
             return None
-        is_ready = leader in survey.changeable and leader in survey.working
-        if leader != name and not (is_ready and _facts.is_upstream(survey.changeable[leader])):
+        if leader != name and self.request.is_alone and not (leader in survey.changeable and leader in survey.working):
             return obstacle(
                 f"it would stop leading, but {leader} can't take over now. Repair it, or choose another node"
             )
-        if self.request.leader:
+        if self.moves:
             return None
         effect = f"it would lead beside {self.hands_over}" if leader == name else "the cluster would have no leader"
-        advice = f"To make {leader} the leader, begin with this"
+        advice = f"To make {leader} the leader, run this"
         return obstacle(f"the hosts file prefers {leader}, so {effect}", advice, _mac_commands.set_leader(name, leader))
 
     def _voter_obstacle(self) -> MacObstacle | None:
         voters, alive = self.survey.voters, self.run_plan["before"]["state"]["quorum"]["alive_ids"]
         started = () if self.earlier else self.run_plan["before"]["work"]["down"]
-        needed = self.run_plan["voters_needed"]
+        needed = voters_needed(self.run_plan, self.name)
         if self.name not in voters or guard.has_enough_voters(self.name, [*alive, *started], [voters], needed):
             return None
         return obstacle("it is a voter, and too few other voters are up")
@@ -303,7 +306,7 @@ def _clusters_hosts_file(survey: Survey) -> tuple[HostsSource, str | None]:
         node = max(newer, key=lambda name: copies[name]["modified"] or 0.0)
         digest, preferred = str(copies[node]["sha256"]), copies[node]["preferred_leader"]
     # With the date of the equal copies, gossip neither spreads the Mac's file nor replaces it.
-    dates = [copy["modified"] or 0.0 for copy in copies.values() if copy["sha256"] == digest]
+    dates = [copy["modified"] or 0.0 for copy in copies.values() if copy["sha256"] == digest or survey.mac_move]
     path = copies[node]["path"] if node else survey.cluster["source"]
     return {"node": node, "path": str(path), "digest": digest, "modified": max([modified, *dates])}, preferred
 
@@ -322,10 +325,11 @@ def with_macs(run_plan: RunPlan, macs: dict[str, MacPlan], request: MacRequest, 
             run_plan = _job_risks.with_leader_restart(run_plan, survey, changes_leader=bool(mac["hands_over"]))
         return run_plan
     obstacles = {name: mac["obstacle"] for name, mac in macs.items() if mac["obstacle"]}
-    if not (request.is_alone and obstacles) or survey.inputs.final:
+    if not ((request.is_alone or survey.mac_move) and obstacles) or survey.inputs.final:
         return run_plan
     refusals = [f"{name} is not restarted: {found['detail']}." for name, found in obstacles.items()]
-    return {**run_plan, "refusals": refusals, "required_step": next(iter(obstacles.values()))["step"]}
+    step = next(iter(obstacles.values()))["step"]
+    return {**_run_plan.without_work(run_plan), "refusals": refusals, "required_step": step}
 
 
 def steps(mac: MacPlan) -> list[str]:
@@ -345,18 +349,20 @@ def lines(run_plan: RunPlan) -> list[str]:
         elif mac["reason"]:
             role = {name: " as the leader", None: ""}.get(mac["leader"], f" as a follower of {mac['leader']}")
             verb = "restart" if mac["pid"] else "start"
-            texts.append(f"{'last' if run_plan['act'] else 'plan':<8} {verb} {name}{role}, {mac['reason']}")
+            label, when = _place(run_plan)
+            texts.append(f"{label:<8} {verb} {name}{role}{when}, {mac['reason']}")
             if mac["commit"] and mac["head"] and mac["head"] != mac["commit"]:
                 texts.append(f"code     {name}: from {_request.short(mac['head'])} to {_request.short(mac['commit'])}")
             if mac["hosts_source"]["node"]:
                 texts.append(f"hosts    {name} gets the newer hosts file of {mac['hosts_source']['node']}")
-            if mac["hands_over"]:
-                texts.append(f"then     `{finish_handover(mac)}` finishes the change of leader")
             if not run_plan["act"]:
                 texts += _job_text.lines({}, 0.0, run_plan["at_risk"])
     return texts
 
 
-def finish_handover(mac: MacPlan) -> Command:
-    """Return the command that gives the managed nodes their part in a change of leader."""
-    return _unmanaged.failover_command(mac["leader"])
+def _place(run_plan: RunPlan) -> tuple[str, str]:
+    """Return the label of the Mac's line in the plan, and the words about its place among the waves."""
+    if "mac_handover" not in run_plan:
+        return "last" if run_plan["act"] else "plan", ""
+    after = run_plan["mac_handover"]["after"]
+    return ("then", f" right after {after}") if after else ("first", "")

@@ -21,7 +21,7 @@ from ..._plan import _raft, _wave_order
 from ..._report._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from ..._report._types import SavedPlan
 from ..inputs import _inputs
-from . import _housekeeping, _job_risks, _leader_change, _leader_rollback, _node_work
+from . import _housekeeping, _job_risks, _leader_change, _leader_rollback, _node_work, _work_limits
 from ._chosen_work import ChosenWork
 from ._desired_cluster import DesiredCluster
 from ._survey import Survey
@@ -47,7 +47,8 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
             work["back"]["retain"] = survey.retained
     if survey.older_file:
         node_work = {name: _node_work.without_hosts_file(work, nodes[name]) for name, work in node_work.items()}
-    if survey.inputs.saved and survey.runs_upstream and not (any(file_changes.values()) or survey.inputs.recovering):
+    is_edited = any(file_changes.values()) or survey.inputs.recovering or (survey.mac_move and survey.is_leader_edited)
+    if survey.inputs.saved and survey.runs_upstream and not is_edited:
         for name, work in node_work.items():
             if "files" in work and not nodes[name].settings["hosts_content"]:
                 work["hosts_file_modified"] = survey.inputs.saved[1]
@@ -66,6 +67,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         **_work_part(survey, desired, chosen, jobs["later"]),
         **jobs,
         **file_changes,
+        "planned_voters": _work_limits.planned_voters(survey, desired, chosen.diagnosis),
         "before": summarize(chosen.diagnosis),
         "digest": cluster["digest"],
         "cluster": {"hosts": hosts, "voters": cluster["voters"]},
@@ -81,7 +83,8 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         "nodes": node_work,
         "expects_leader": restores_leader and not (leadership["moves_leader"] or chosen.second_leaders),
     }
-    return _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
+    run_plan = _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
+    return _with_mac_handover(run_plan, survey, chosen)
 
 
 def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
@@ -144,7 +147,7 @@ def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy
     return {
         "touched": work.touched,
         # A correction of the hosts file needs some host to run on.
-        "at_work": work.touched or changeable[:1] or survey.scope[:1],
+        "at_work": work.touched or changeable[:1] or survey.scope[:1] or list(survey.changeable)[:1],
         "reachable": list(filter(is_expected, changeable)),
         "configure": work.configure,
         "waves": _waves(survey, desired, chosen, busy),
@@ -186,12 +189,15 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
     if desired.voter_change or not survey.runs_upstream:
         return waves
     alive = chosen.diagnosis["state"]["quorum"]["alive_ids"]
-    return _wave_order.with_needed_voters_first(waves, survey.voters, alive, _facts.UPSTREAM_MIN_VOTERS)
+    is_planned = not successor and _work_limits.planned_voters(survey, desired, chosen.diagnosis)
+    minimum = None if is_planned else _facts.UPSTREAM_MIN_VOTERS
+    return _wave_order.with_needed_voters_first(waves, survey.voters, alive, minimum)
 
 
 def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
-    """Add the move of leadership from managed nodes that lead now."""
-    successor, former = run_plan["successor"], sorted(chosen.effects.stepping_down & survey.leaders)
+    """Add the move of leadership to a managed node from the nodes that lead now."""
+    macs = [survey.mac_move.name] if survey.mac_move else []
+    successor, former = run_plan["successor"], sorted(chosen.effects.stepping_down & {*survey.leaders, *macs})
     if not (successor and former) or successor in survey.leaders:
         return run_plan
     reverted = _leader_rollback.hosts_file_requests(
@@ -200,8 +206,26 @@ def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> Run
     return {
         **run_plan,
         "handover": {"former": former, "hosts_file": None if survey.is_rollback else reverted.get(successor)},
-        "waves": _leader_change.with_handover(run_plan["waves"], successor, former),
+        "waves": _leader_change.with_handover(run_plan["waves"], successor, [n for n in former if n not in macs]),
     }
+
+
+def _with_mac_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
+    """Place the Mac's restart among the nodes' work. The new leader goes first, and the former one follows it."""
+    move = survey.mac_move
+    if not (move and run_plan["act"]):
+        return run_plan
+    after = run_plan["successor"] if "handover" in run_plan else None
+    run_plan = {**run_plan, "mac_handover": {"name": move.name, "after": after}, "lease": True}
+    former = sorted(chosen.effects.stepping_down & survey.leaders)
+    if not (move.takes_over and former):
+        return run_plan
+    # The guard may need the voters that are down.
+    down = set(chosen.diagnosis["work"]["down"]).intersection(survey.voters)
+    others = list(filter(None, ([name for name in wave if name not in former] for wave in run_plan["waves"])))
+    first = 1 if others and down.intersection(others[0]) else 0
+    waves = [*others[:first], *([name] for name in former), *others[first:]]
+    return {**run_plan, "handover": {"former": former, "hosts_file": None}, "waves": waves}
 
 
 def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
@@ -210,7 +234,7 @@ def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunP
         run_plan = {**run_plan, "former_preference": survey.former_preference}
     # A run that repeats an interrupted one finds the edit already made.
     has_edits = any(run_plan[key] for key in ("edits", "misspelt", "listed", "preferred_leader"))
-    # So does the run that finishes a change of leader that has begun on a Mac.
+    # So does a run whose file still names the leader from before a failover.
     has_edits = has_edits or bool(
         survey.settings["p2p_gone"] or (survey.settings["p2p_leader"] and survey.is_leader_edited)
     )
@@ -228,7 +252,7 @@ def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunP
         name: path
         for name, node in chosen.nodes.items()
         if _facts.is_upstream(node.observation) and not node.settings["hosts_content"]
-        if name in survey.scope
+        if (name in survey.scope or survey.inputs.only_moves_leader)
         and (path := node.observation["hosts_file"]["path"])
         and node.observation["hosts_file"]["exists"]
     }
@@ -263,6 +287,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     """Return the run plan with the same findings, but without any work."""
     no_nodes: WorkPart = {**empty_record(WorkPart), "reachable": run_plan["reachable"]}
     run_plan = {**run_plan, **no_nodes, **_no_file_changes(), "before": {**run_plan["before"], "work": no_work()}}
+    run_plan.pop("mac_handover", None)
     return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "act": False}
 
 

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import hashlib
 import typing as t
 
 from ....module_utils._cluster import view as _cluster_view
@@ -78,6 +80,10 @@ class EvaluationInputs(t.NamedTuple):
     outside_files: t.Mapping[str, HostsFile] = {}
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
+    # The Mac that is the controller, if the run may restart it for `p2p_leader`.
+    controller_mac: str | None = None
+    # The limit has only that Mac, so the run changes no other nodes than `p2p_leader` needs.
+    only_moves_leader: bool = False
 
 
 class Survey(t.NamedTuple):
@@ -118,6 +124,7 @@ class Survey(t.NamedTuple):
     is_leader_edited: bool
     # The preferred leader in the operator's file, without `p2p_leader`.
     former_preference: str | None
+    mac_move: _leader_change.MacMove | None
     # Why the whole run is refused, and the validation errors of `p2p_maintenance`.
     refusals: list[str]
     errors: list[str]
@@ -167,8 +174,16 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         cluster = _inputs.read_cluster(text, source, settings)
     saved = inputs.saved
     older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
+    # A Mac that returns after a failover has such a file, and its restart as the leader loses no edit.
+    if older_file and requested == inputs.controller_mac and settings.get("task") == "restart":
+        older_file = [] if _differs_only_in_leader(text, source, observations) else older_file
     if older_file and not inputs.final and (gone.text != unedited or inputs.recovering or inputs.hosts_backup):
         refusals.append(OLDER_FILE)
+    if older_file and runs_upstream and not (requested or inputs.recovering or inputs.previews is not None):
+        # The cluster is evaluated against the leader that it has agreed on since.
+        text = _with_leader_of_nodes(text, source, observations)
+        cluster = _inputs.read_cluster(text, source, settings)
+    may_move = runs_upstream and not (inputs.final or refusals or older_file)
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     cluster["findings"] = repairs.file_findings(
         [*cluster["findings"], *_file_findings.misspelling_findings(misspelt, source)]
@@ -223,9 +238,43 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         leaders=leaders,
         is_leader_edited=runs_upstream and _leader_change.changes_preference(cluster["preferred_leader"], observations),
         former_preference=former_preference,
+        mac_move=_mac_move(settings, inputs, cluster, observations, leaders) if may_move else None,
         refusals=refusals,
         errors=errors,
     )
+
+
+def _with_leader_of_nodes(text: bytes, source: str, observations: _facts.Observations) -> bytes:
+    """Return the hosts file with the preferred leader of the nodes' files, if that edit is possible."""
+    if preferred := _leader_change.preferred_by_nodes(observations):
+        with contextlib.suppress(_inputs.RunError):
+            return _inputs.set_preferred_leader(text, source, preferred)
+    return text
+
+
+def _differs_only_in_leader(text: bytes, source: str, observations: _facts.Observations) -> bool:
+    """Return whether the newest hosts file on any node is `text`, apart from its preferred leader."""
+    copies = [observation["hosts_file"] for observation in observations.values()]
+    newest = max(copies, key=lambda copy: copy["modified"] or 0.0)
+    return newest["sha256"] == hashlib.sha256(_with_leader_of_nodes(text, source, observations)).hexdigest()
+
+
+def _mac_move(
+    settings: Settings,
+    inputs: EvaluationInputs,
+    cluster: Cluster,
+    observations: _facts.Observations,
+    leaders: frozenset[str],
+) -> _leader_change.MacMove | None:
+    """Return what the controller's own orchestrator has to do for `p2p_leader`, if anything."""
+    mac = inputs.controller_mac
+    if mac is None:
+        return None
+    if mac == settings["p2p_leader"]:
+        restarts = mac not in leaders or settings.get("task") == "restart"
+        return _leader_change.MacMove(mac, takes_over=True) if restarts else None
+    may_lead = mac in leaders or mac == _leader_change.cut_off_leader(observations, cluster, inputs.local_logs, ())
+    return _leader_change.MacMove(mac, takes_over=False) if may_lead else None
 
 
 def _unusable_leader_option(leader: str, inputs: EvaluationInputs, is_embedded: bool) -> list[str]:

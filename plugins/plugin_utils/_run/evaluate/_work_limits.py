@@ -14,7 +14,8 @@ from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._observation import _facts
 from ..._plan import _needed_voters, _voter_change
-from . import _job_risks, _leader_change, _protect
+from . import _job_risks, _leader_change, _leader_forecast, _protect
+from ._desired_cluster import DesiredCluster
 from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
 
@@ -41,20 +42,39 @@ def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
     return {name: [reason] for name in voters if name in names}
 
 
+def planned_voters(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> list[str]:
+    """Return the voters whose restart could wait, and so must leave more than half of the voters up.
+
+    RingRift's orchestrator works with two voters. That is enough for the restarts that a broken voter, a single leader
+    or a new list of voters needs. No restart leaves a quorum of a list of one or two.
+    """
+    if len(survey.voters) <= _facts.UPSTREAM_MIN_VOTERS or desired.voter_change or not survey.runs_upstream:
+        return []
+    cannot_wait = {desired.successor, *_leader_forecast.needed_restarts(diagnosis, desired.plan["leader"])}
+    cannot_wait.update(name for name, node in desired.plan["nodes"].items() if node["steps_down"])
+    cannot_wait.update(_crashing_nodes(diagnosis), [survey.mac_move.name] if survey.mac_move else ())
+    return [name for name in survey.voters if name not in cannot_wait and not _job_risks.is_broken(name, diagnosis)]
+
+
+def _crashing_nodes(diagnosis: Diagnosis) -> set[str | None]:
+    return {
+        finding["node"]
+        for finding in diagnosis["findings"]
+        if finding["code"] == "RESTART_LOOP" and finding["severity"] in _catalogue.SEVERE
+    }
+
+
 def needed_voters(
-    names: t.Container[str], startable: t.Container[str], survey: Survey, diagnosis: Diagnosis
+    names: t.Container[str], startable: t.Container[str], survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
 ) -> SkippedNodes:
     """Return why the voters among `names` are skipped whose restart the guard would refuse. A recovery has no guard."""
     if survey.inputs.recovering:
         return {}
     hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
-    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung)
+    planned = planned_voters(survey, desired, diagnosis)
+    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung, planned)
     # A rollback may cure a voter that keeps crashing, and needs no guard if that is down at its turn.
-    crashing = {
-        finding["node"]
-        for finding in diagnosis["findings"]
-        if survey.is_rollback and finding["code"] == "RESTART_LOOP" and finding["severity"] in _catalogue.SEVERE
-    }
+    crashing = _crashing_nodes(diagnosis) if survey.is_rollback else set()
     return {name: [reason] for name, reason in needed.items() if name in names and name not in crashing}
 
 

@@ -37,7 +37,8 @@ def waits_for_cluster(state: RunState) -> bool:
     - it restored a state without a leader.
     """
     run_plan = state.plan
-    stays_unhealthy = run_plan["is_degraded"] and not run_plan["waves"] and not run_plan.get("recovering")
+    has_restarts = run_plan["waves"] or "mac_handover" in run_plan
+    stays_unhealthy = run_plan["is_degraded"] and not has_restarts and not run_plan.get("recovering")
     beyond_limit = run_plan["leader_outside_limit"] and not run_plan["moves_leader"]
     if state.stopped or beyond_limit or stays_unhealthy or leader_unresolved(state):
         return False

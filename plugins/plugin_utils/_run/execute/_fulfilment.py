@@ -26,6 +26,9 @@ def goals(state: RunState) -> list[Goal]:
     task = settings.get("task")
     if state.rolls_back:
         return ["uninstall" if task == "uninstall" else "rollback"]
+    if state.only_restarts_macs and state.plan.get("selected"):
+        # These nodes only have their part in a change of leader.
+        return []
     requested: dict[Goal, object] = {
         "update": task == "update" or state.plan.get("commits"),
         "restart": settings["p2p_force_restart"] and settings.get("p2p_tags") != [],

@@ -13,7 +13,15 @@ from . import _waves
 def remaining_leaders(state: RunState) -> list[str]:
     """Return the former leaders that certainly still lead. If one may be down, the new leader has to stay."""
     handover = state.plan.get("handover")
-    return [name for name in handover["former"] if _still_leads(state.node(name).outcome)] if handover else []
+    return [name for name in handover["former"] if _has_kept_role(state, name)] if handover else []
+
+
+def _has_kept_role(state: RunState, name: str) -> bool:
+    if name not in state.plan.get("macs", {}):
+        return _still_leads(state.node(name).outcome)
+    result = state.mac_restart
+    # A Mac whose restart has failed gets its former role back, unless nothing runs there.
+    return not result.get("is_down") if result.get("failed") else not result.get("changed")
 
 
 def _still_leads(outcome: NodeOutcome) -> bool:

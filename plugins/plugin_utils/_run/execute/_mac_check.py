@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+import contextlib
+
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
+from ..._hosts_file._types import Cluster
 from ..._report._run_types import MacObstacle, RunPlan
 from .._state import RunState
 from ..evaluate import _mac_plan
@@ -17,12 +20,30 @@ from . import _waves
 
 def applies(state: RunState) -> bool:
     """Return whether the run may change a Mac. Nobody watches the runs that a long wait for jobs starts."""
-    return state.setup["settings"].get("task") in MAC_TASKS and not state.continues and bool(state.setup["heard"])
+    is_task = state.setup["settings"].get("task") in MAC_TASKS or _requests_leader(state)
+    return is_task and not state.continues and bool(state.setup["heard"])
+
+
+def _requests_leader(state: RunState) -> bool:
+    """Return whether the run's request is a change of leader, which includes the Mac's part."""
+    settings = state.setup["settings"]
+    is_repair = not (state.rolls_back or state.recovers or state.continues)
+    return bool(settings["p2p_leader"]) and settings.get("task") in (None, "restart") and is_repair
+
+
+def controller_mac(state: RunState, cluster: Cluster, limit: str) -> str | None:
+    """Return the Mac that is the controller, if the run may restart it for a change of leader."""
+    for name in state.setup["heard"] if _requests_leader(state) else ():
+        if _mac_commands.is_mac(name, cluster) and (not limit or name in (state.limited_to or ())):
+            with contextlib.suppress(_local_mac.Elsewhere, OSError):
+                _local_mac.observe(cluster["hosts"][name], None, _local_mac.DEFAULT_BRANCH)
+                return name
+    return None
 
 
 def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) -> RunPlan:
     """Return the run plan with the work on the Macs."""
-    if run_plan.get("refusals") and not state.only_restarts_macs:
+    if run_plan.get("refusals") and (survey.inputs.controller_mac or not state.only_restarts_macs):
         return run_plan
     request, earlier = _request(survey, state, limit), None
     if survey.inputs.final:
@@ -42,10 +63,10 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
             )
         except _local_mac.Elsewhere as exc:
             # Unless the limit asks for this Mac, a finding says what to run there.
-            if name in request.named:
+            if name in request.named or name == survey.inputs.controller_mac:
                 states[name] = _mac_plan.elsewhere(name, str(exc))
         except OSError as exc:
-            if name in request.named or request.task == "update":
+            if name in request.named or request.task == "update" or survey.mac_move:
                 states[name] = _mac_plan.obstacle(f"it could not be checked: {exc}")
     return _mac_plan.with_macs(run_plan, _mac_plan.plan(request, states, survey, run_plan, earlier), request, survey)
 
@@ -56,10 +77,10 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
     selected = [name for name in macs if not limit or name in (state.limited_to or ())]
     is_typed = "orchestrator_revision" in _command_line.typed_variables()
     return _mac_plan.MacRequest(
-        settings["task"],
+        settings.get("task"),
         selected,
         named=[name for name in selected if is_alone or name in limit.split(",")],
         is_alone=is_alone,
-        leader=settings["p2p_leader"] or "" if is_alone else "",
+        leader=settings["p2p_leader"] if survey.inputs.controller_mac else "",
         typed_commit=next((item["revision"] for item in survey.inputs.updates.values() if is_typed), None),
     )

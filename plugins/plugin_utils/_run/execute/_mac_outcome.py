@@ -6,12 +6,12 @@
 from __future__ import annotations
 
 from ..._base import _changes
-from ..._base._command import required_step
 from ..._report._run_types import MacObstacle, MacPlan, RunPlan
 from ..._report._types import Progress
 from .._state import RunState
 from .._types import MacTurn
 from ..evaluate import _mac_plan
+from . import _waves
 
 _RETRY = ["Fix the problems above, then run this again"]
 
@@ -54,13 +54,6 @@ def _obstacles(state: RunState) -> dict[str, MacObstacle]:
         # The command that repeats the run must keep the Macs in its limit.
         for name in set(state.limited_to).intersection(state.setup["heard"]).difference(macs):
             obstacles[name] = {"reason": "failed", "detail": "", "step": []}
-    mac = state.mac_turn.get("plan")
-    if mac and mac["hands_over"] and state.mac_restart.get("changed") and not (obstacles or state.is_check_mode):
-        leads = mac["leader"] == state.mac_turn["name"]
-        detail = "it still leads too" if leads else "it has not taken over yet"
-        advice = f"Finish the change now, because the cluster has {'two leaders' if leads else 'no leader'} until then"
-        step = required_step(advice, _mac_plan.finish_handover(mac))
-        obstacles[mac["hands_over"]] = {"reason": "skipped", "detail": detail, "step": step}
     return obstacles
 
 
@@ -84,16 +77,11 @@ def problems(state: RunState) -> list[str]:
     # A refusal has the reason already. So has a preview's plan, whose work on the nodes is still the next step.
     is_explained = state.plan.get("refusals") or (state.is_check_mode and state.plan["act"])
     skipped = {} if is_explained else _obstacles(state)
-    counterpart = state.mac_turn["plan"]["hands_over"] if "plan" in state.mac_turn else None
-    return [
-        f"{name}{'' if name == counterpart else ' is skipped'}: {why['detail']}"
-        for name, why in skipped.items()
-        if why["reason"] != "failed"
-    ]
+    return [f"{name} is skipped: {why['detail']}" for name, why in skipped.items() if why["reason"] != "failed"]
 
 
 def next_step(state: RunState, progress: Progress) -> list[str]:
-    """Return the step that finishes the request, if only a Mac or its change of leader remains."""
+    """Return the step that finishes the request, if only a Mac remains."""
     obstacles = _obstacles(state)
     has_planned_work = state.is_check_mode and (state.plan["act"] or state.mac_restart.get("changed"))
     if has_planned_work or progress["remaining"].keys() - obstacles.keys():
@@ -112,11 +100,19 @@ def turn(state: RunState, has_failures: bool) -> MacTurn:
     return {"name": name, "plan": mac, "reads_hosts_file": bool(mac["hosts_source"]["node"])}
 
 
+def handover_turn(state: RunState) -> MacTurn:
+    """Return the Mac that restarts for a change of leader now. It only steps down once the new leader has started."""
+    name, successor = state.plan["mac_handover"]["name"], state.plan["mac_handover"]["after"]
+    if successor and _waves.stop_reason(state):
+        return {}
+    return {"name": name, "plan": state.plan["macs"][name], "reads_hosts_file": False}
+
+
 def confirmation(state: RunState) -> dict[str, object]:
-    """Return who has to confirm what after the restart. Half a change of leader can't be confirmed."""
+    """Return who has to confirm what after the restart."""
     run_plan, name, mac = latest_plan(state), state.mac_turn["name"], state.mac_turn["plan"]
     has_changed = bool(state.mac_restart.get("changed")) and not state.is_check_mode
-    waits = has_changed and not (state.mac_restart.get("failed") or mac["hands_over"])
+    waits = has_changed and not state.mac_restart.get("failed")
     has_stepped_down = waits and mac["led"] and mac["leader"] not in (None, name)
     connected = run_plan["before"]["state"]["connected_ids"] if has_stepped_down else []
     return {

@@ -13,7 +13,7 @@ from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePoli
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult, RestartResult, TaskResult
 from ..._report import _job_text
-from ..._report._run_types import NodeWork, RollbackTarget, former_leaders
+from ..._report._run_types import NodeWork, RollbackTarget, former_leaders, voters_needed
 from .._state import RunState
 from .._types import Wave
 from ._modules import ServiceOperation, node_config, orchestrator_busy, orchestrator_service
@@ -48,7 +48,7 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
         "voters": [] if unguarded else run_plan["voters"],
         "former_voters": run_plan["former_voters"],
         "newly_listed": run_plan["newly_listed"],
-        "voters_needed": run_plan["voters_needed"],
+        "voters_needed": voters_needed(run_plan, name),
         "endpoints": {other: addresses for other, addresses in run_plan["endpoints"].items() if other != name},
         "window": settings["p2p_window"],
         "busy": settings["p2p_busy"],

@@ -15,7 +15,7 @@ from ..._base._task_results import FailedStep, RestartResult
 from ..._findings._catalogue import SEVERE
 from ..._plan import _wave_order
 from ..._report._job_types import DelayedNode, ReportedJobs
-from ..._report._run_types import RestartRecord, RunPlan, keeps_planned_order
+from ..._report._run_types import RestartRecord, RunPlan, keeps_planned_order, voters_needed
 from ..._report._types import Remaining
 from .._state import RunState
 from .._types import Wave, WaveHistory
@@ -45,7 +45,7 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
     chosen = _next_nodes(run_plan, history, leader)
     stopped = stop_reason(state)
     if check_mode and not stopped:
-        stopped = _expected_refusal(run_plan, chosen, alive)
+        stopped = _expected_refusal(run_plan, chosen, alive | _unchecked_voters(run_plan))
     held = held_voters(state)
     nodes = [] if stopped else [name for name in chosen if not (state.outcome(name).loses_turn or name in held)]
     busy_since = history["busy_since"]
@@ -67,7 +67,7 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
         "leader_required": agreed and run_plan["expects_leader"],
         "busy_since": busy_since,
         "busy_wait": max(0.0, float(settings["p2p_busy_wait"]) - waited),
-        "foreseen": sorted(alive) if check_mode else [],
+        "foreseen": sorted(alive | _unchecked_voters(run_plan)) if check_mode else [],
         # Without quorum, a node can't join yet.
         "join_timeout": {
             name: float(settings["p2p_join_timeout"]) if has_quorum and has_to_join(run_plan, name) else 0.0
@@ -144,6 +144,16 @@ def has_to_join(run_plan: RunPlan, name: str) -> bool:
     return rollback is None or rollback["connected"]
 
 
+def _unchecked_voters(run_plan: RunPlan) -> set[str]:
+    """Return the voters that send heartbeats, but that SSH does not reach. The guard queries them over HTTP."""
+    nodes = run_plan["before"]["nodes"]
+    return {
+        name
+        for name in (*run_plan["voters"], *run_plan["former_voters"])
+        if name in nodes and nodes[name]["connected"] and "UNREACHABLE" in nodes[name]["findings"]
+    }
+
+
 def _expected_refusal(run_plan: RunPlan, names: t.Iterable[str], alive: t.Collection[str]) -> str:
     """Predict for check mode why the guard would refuse to stop one of these nodes. Empty if it would not."""
     voter_lists = [run_plan["voters"], *filter(None, [run_plan["former_voters"]])]
@@ -152,7 +162,7 @@ def _expected_refusal(run_plan: RunPlan, names: t.Iterable[str], alive: t.Collec
         rollback = run_plan["nodes"][name]["back"] if name in run_plan["nodes"] else None
         keeps_process = name in down or (rollback is not None and rollback["state"] == "started")
         stops_voter = any(name in voters for voters in voter_lists) and not keeps_process
-        if stops_voter and not guard.has_enough_voters(name, alive, voter_lists, run_plan["voters_needed"]):
+        if stops_voter and not guard.has_enough_voters(name, alive, voter_lists, voters_needed(run_plan, name)):
             others = ", ".join(sorted(set(alive) - {name})) or "nobody"
             return f"{name} would not be stopped: too few voters would be alive without it ({others})"
     return ""
@@ -173,7 +183,15 @@ def stop_reason(state: RunState) -> str:
     if not reason and successor and (successor in failed or _is_kept_for_jobs(state.outcome(successor))):
         # The former leader must not step down now, and Raft must stay on.
         return f"the new leader {successor} was not restarted"
-    return reason
+    return reason or mac_failure(state)
+
+
+def mac_failure(state: RunState) -> str:
+    """Return that the Mac has not got its role in a change of leader, or an empty string."""
+    result = state.mac_restart
+    if "mac_handover" not in state.plan or not (result.get("failed") or result.get("obstacle")):
+        return ""
+    return f"{state.plan['mac_handover']['name']} has not taken its new role"
 
 
 def restart_failure(outcome: NodeOutcome) -> str | None:

@@ -520,11 +520,12 @@ def test_no_registered_result_is_taken_for_a_misspelt_setting():
     assert len(registered) > 20 and _settings.find_misspelt(registered, _role_options.options("p2p")) == {}
 
 
-def test_the_standby_coordinator_is_proposed_even_if_it_is_no_voter(cluster):
+def test_a_voter_is_proposed_before_a_standby_coordinator_that_is_no_voter(cluster):
     text = hosts(MAC).replace(f"  {WORKER}:\n", f"  {WORKER}:\n    standby: true\n")
     text = re.sub(r"standby: true\n((?:    .*\n)*?)    role: .*\n", r"role: standby_coordinator\n\1", text)
     observed = _rare_heartbeats.with_recent_heartbeats(cluster.mac_died().observed, VOTERS)
-    assert proposed_leader(report_of(test_uncertain_states.judge(observed, text))) == WORKER
+    assert proposed_leader(report_of(test_uncertain_states.judge(observed, text))) in VOTERS
+    assert cluster.judge(leader=WORKER)["successor"] == WORKER
 
 
 def test_the_healers_are_only_switched_off_on_the_node_that_takes_over(cluster):

@@ -226,7 +226,18 @@ def test_a_stale_hosts_file_does_not_take_back_another_controllers_failover():
     cluster = led_by(NEW)
     for seen in cluster.all():
         seen["hosts_file"]["modified"] = healthy.NOW
-    assert_refused(cluster.judge(OLD, saved=("stale", healthy.NOW - 3600)), "HOSTS_FILE_OLDER")
+    judgement = cluster.judge(OLD, saved=("stale", healthy.NOW - 3600))
+    assert (judgement["leader"], judgement["waves"]) == (NEW, [])
+
+
+@pytest.mark.parametrize("preferred", [OLD, NEW])
+def test_a_stale_hosts_file_makes_no_second_leader_step_down(preferred):
+    cluster = led_by(NEW).taken_over_by(OLD).spread(NEW)
+    for seen in cluster.all():
+        seen["hosts_file"]["modified"] = healthy.NOW
+    judgement = cluster.judge(preferred, saved=("stale", healthy.NOW - 3600))
+    assert not judgement["waves"]
+    assert "fetch_hosts_file" in _next_step.next_step(report_of(judgement)).command
 
 
 # --- rollbacks ---
