@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, self_report, work_queue
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import logged_errors, models
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon, job_processes, work_log
 from ansible_collections.ringrift.p2p.tests.unit.fieldlike import test_fieldlike
 from ansible_collections.ringrift.p2p.tests.unit.fieldlike.test_fieldlike import ask, until
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.test_models_probe import observed_in
@@ -28,14 +29,14 @@ class Pair:
     """A leader and a worker."""
 
     def __init__(self, lab, **environment):
-        self.lab = lab
+        self.lab, self.environment = lab, environment
         self.lab.start("leader", RINGRIFT_IS_COORDINATOR="true", **WORK, **environment)
         self.address = self.lab.peers("leader")
         self.start_worker()
         until(lambda: self.health()["role"] == "leader")
 
     def start_worker(self):
-        self.worker = self.lab.start("worker", "--peers", self.address, **WORK)
+        self.worker = self.lab.start("worker", "--peers", self.address, **WORK, **self.environment)
 
     def health(self):
         return ask(self.lab.ports["leader"], "/health")
@@ -81,6 +82,28 @@ def test_a_training_of_over_five_minutes_is_never_reported(lab):
     time.sleep(1)
     queue, leaders = pair.read()
     assert (list(queue["types"]["training"]["running_on"]), leaders) == (["worker"], {})
+    assert [item["time_limit"] for item in work_log.parse(work_log.read(pair.worker.pid)).trainings] == [6.0]
+
+
+def test_it_is_delivered_once_the_limit_is_raised(lab):
+    pair = Pair(lab, RINGRIFT_FIELDLIKE_PULL_SECONDS="21600")
+    pair.submit(epochs=6)
+    assert until(lambda: MODEL in pair.read()[1])
+
+
+def test_a_cordon_holds_a_training_back_and_is_no_job(lab):
+    pair = Pair(lab)
+    try:
+        assert [cordon.run({"state": "present"}, False)["changed"] for _call in range(2)] == [True, False]
+        until(lambda: len(cordon.processes()) == 1)
+        time.sleep(0.5)
+        pair.submit(epochs=1)
+        time.sleep(2)
+        assert pair.read()[0]["types"]["training"]["waiting"] == 1
+        assert set(cordon.processes()).isdisjoint(job.pid for job in job_processes.running([pair.worker.pid]))
+    finally:
+        cordon.run({"state": "absent"}, False)
+    assert until(lambda: MODEL in pair.read()[1])
 
 
 def test_nobody_reports_a_training_whose_orchestrator_has_crashed(lab):
