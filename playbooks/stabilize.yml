@@ -201,6 +201,22 @@
         tasks_from: mac
         rolespec_validate: false
 
+- name: Fetch missing models
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if the leader lacks no model
+      tags: *repairs
+      ansible.builtin.meta: end_play
+      when: p2p_judged.model_fetch is not defined and (p2p_judged_again | default({})).model_fetch is not defined
+    - name: Fetch missing models
+      tags: *repairs
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: models
+        rolespec_validate: false
+
 - name: Finish the task
   hosts: p2p
   strategy: linear

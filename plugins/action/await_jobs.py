@@ -26,14 +26,16 @@ class ActionModule(ActionBase):
         settings, earlier = state.setup["settings"], state.node(name).wait
         directory = _report_files.directory_of(settings)
         first = _task_context.report_of(settings, state.setup["run"]["id"])
-        deadline = _long_wait.began(first) + settings["long_wait"]
+        deadline = _long_wait.deadline(first, settings["long_wait"])
         work, call = state.plan["nodes"][name], module_caller(self, variables)
 
         def show(status: str) -> None:
             # The console shows a line that begins like this as its progress.
             _task_context.display.display(f"  [{name}] {status}")
 
-        wait = _await_node.step(name, work, call, directory, first, deadline, earlier, show)
+        wait = _await_node.step(
+            name, work, call, directory, first, deadline, earlier, name in state.plan["cordon"], show
+        )
         if wait.get("status") != earlier.get("status"):
             (_task_context.display.display if wait["finished"] else show)(wait["status"])
         return {"changed": False, "finished": wait["finished"], "wait": as_data(wait)}

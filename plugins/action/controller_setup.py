@@ -13,7 +13,7 @@ from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.execute import _finalize, _fulfilment, _setup
 from ..plugin_utils._run.execute._node_action import module_caller
-from ..plugin_utils._run.inputs import _command_line, _task_context
+from ..plugin_utils._run.inputs import _task_context
 
 
 class ActionModule(_task_context.RunAction):
@@ -28,20 +28,22 @@ class ActionModule(_task_context.RunAction):
             return self._unschedule(state, task_vars)
         chosen = _task_context.chosen_settings(self, task_vars)
         folder = task_vars.get("inventory_dir") or os.path.dirname(_task_context.hosts_file_path(self, task_vars))
-        typed = _command_line.typed_variables()
-        file = _setup.plan_settings_file(str(folder), chosen.difference(typed), typed)
-        result: ActionResult = {"changed": bool(file.content), "done": [], "notes": file.notes}
-        result["setup_step"] = _setup.next_step("p2p_notify" in chosen)
-        if not file.content:
+        path = _setup.missing_settings_file(str(folder))
+        result: ActionResult = {
+            "changed": bool(path),
+            "done": [],
+            "setup_step": _setup.next_step("p2p_notify" in chosen),
+        }
+        if path is None:
             return result
         try:
             if not self._task.check_mode:
-                _setup.create(file)
+                _setup.create(path)
         except OSError as exc:
-            raise AnsibleActionFail(f"{file.path} cannot be created: {exc.strerror}") from exc
-        result["done"] = [f"created {_setup.shown(file.path)}, so that runs give up self-play and skip other jobs"]
+            raise AnsibleActionFail(f"{path} cannot be created: {exc.strerror}") from exc
+        result["done"] = [f"created {_setup.shown(path)} for your settings"]
         if self._task.diff:
-            result["diff"] = {"before": "", "after": file.content, "after_header": str(file.path)}
+            result["diff"] = {"before": "", "after": _setup.CONTENT, "after_header": str(path)}
         return result
 
     def _unschedule(self, state: RunState, task_vars: Variables) -> ActionResult:

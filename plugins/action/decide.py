@@ -21,7 +21,15 @@ from ..plugin_utils._report._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 from ..plugin_utils._run.evaluate import _early_start
-from ..plugin_utils._run.execute import _finalize, _fulfilment, _hosts_file_sharing, _mac_outcome, _soak, _waves
+from ..plugin_utils._run.execute import (
+    _finalize,
+    _fulfilment,
+    _hosts_file_sharing,
+    _mac_outcome,
+    _model_copies,
+    _soak,
+    _waves,
+)
 from ..plugin_utils._run.inputs import (
     _heartbeat_wait,
     _inputs,
@@ -49,10 +57,11 @@ class ActionModule(_task_context.RunAction):
             "revert": lambda: {"waves": _soak.reverting_waves(state)},
             "end": lambda: self._end(state),
             "sharing": lambda: self._sharing(state, task_vars),
-            "mac": lambda: as_data(_mac_outcome.turn(state, bool(_finalize.failures(state)))),
+            "mac": lambda: as_data(_mac_outcome.turn(state, bool(_finalize.failures(state)) or state.wait_is_stopped)),
             "mac_handover": lambda: as_data(_mac_outcome.handover_turn(state)),
             "mac_role": lambda: {"refused": _waves.mac_failure(state)},
             "mac_confirmation": lambda: as_data(_mac_outcome.confirmation(state)),
+            "models": lambda: as_data(_model_copies.turn(state, _finalize.refusal(state))),
             "purge": lambda: {"nodes": _fulfilment.uninstalled_nodes(state)},
             "paused": lambda: self._count_voters(state, "paused", task_vars["hostvars"]),
             "resumed": lambda: self._count_voters(state, "resumed", task_vars["hostvars"]),

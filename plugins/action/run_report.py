@@ -31,11 +31,13 @@ from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.evaluate import _protect, _rollback
 from ..plugin_utils._run.execute import (
+    _cordon,
     _finalize,
     _fulfilment,
     _later_runs,
     _long_wait,
     _mac_outcome,
+    _model_copies,
     _schedule_trial,
     _soak,
     _waves,
@@ -67,7 +69,7 @@ class ActionModule(_task_context.ControllerAction):
         state = RunState.load(task_vars)
         judgement, setup = state.plan, state.setup
         if state.awaited:
-            return _finished(*_after_wait(state), judgement)
+            return {**_finished(*_after_wait(state), judgement), "cordoned": _cordon.active(state)}
         report, audit = self._made(state, task_vars, arguments["diagnose_only"], arguments["rollback"])
         other = arguments["diagnose_only"] or arguments["rollback"] or report["run"]["recovers"]
         preview = self._task.check_mode and not other
@@ -93,6 +95,7 @@ class ActionModule(_task_context.ControllerAction):
         awaited = _long_wait.awaited_nodes(report) if "long_wait" in setup["settings"] else []
         if awaited:
             _task_context.display.display("\n".join(_screen.waiting_lines(report, setup["settings"]["long_wait"])))
+        result["cordoned"] = [name for name in _cordon.active(state) if name not in awaited]
         return {**result, "awaited": awaited, "failing": []} if awaited else result
 
     def _send_message(
@@ -171,7 +174,11 @@ class ActionModule(_task_context.ControllerAction):
             run["task"] = settings["task"]
         if setup_step := state.controller_setup.get("setup_step"):
             run["setup_step"] = setup_step
-        run["notes"] = [*_fulfilment.notes(state), *state.controller_setup.get("notes", ())]
+        run["notes"] = [
+            *_fulfilment.notes(state),
+            *_model_copies.notes(state),
+            *state.controller_setup.get("notes", ()),
+        ]
         if state.continues:
             run["continues"] = state.continues
         if folder is not None:
@@ -244,8 +251,19 @@ def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
     if not (later and later[-1]["run"]["diagnose_only"]):
         raise AnsibleActionFail(f"The check after the wait has ended without a report: {output}")
     waits = {name: state.node(name).wait for name in state.awaited}
-    report = _long_wait.final_report(_task_context.report_of(settings, run_id), later[:-1], later[-1], waits)
-    return report, _written(report, [], settings)
+    progress, steps = _fulfilment.progress(state), state.steps_after_wait()
+    failed_steps = [_changes.failure_reason(state.controller_setup)] if state.controller_setup.get("failed") else []
+    ending = _long_wait.Ending(
+        progress,
+        _changes.changes_by_node(steps),
+        failures=[*_mac_outcome.failures(state), *failed_steps],
+        problems=[*_mac_outcome.problems(state), *filter(None, [state.stopped.get("msg")])],
+        required_step=_mac_outcome.next_step(state, progress),
+        notes=list(state.controller_setup.get("notes", ())),
+    )
+    report = _long_wait.final_report(_task_context.report_of(settings, run_id), later[:-1], later[-1], waits, ending)
+    audit = _changes.audit_events(steps, report["run"], {"problems": report["problems"]}) if steps else []
+    return report, _written(report, audit, settings)
 
 
 def _finished(report: Report, result: ActionResult, run_plan: RunPlan) -> ActionResult:

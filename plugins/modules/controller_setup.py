@@ -29,8 +29,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 notes:
-  description: The lines that an existing settings file lacks.
+  description: Why the scheduled check stays.
   type: list
   elements: str
-  returned: unless the run was refused
+  returned: if it stays
 """

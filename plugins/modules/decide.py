@@ -37,13 +37,14 @@ options:
       - V(sharing) returns the hosts file that each node gets as the last step.
       - V(mac) returns the Mac that restarts after the nodes, and V(mac_confirmation) what the nodes then confirm.
       - V(mac_handover) returns the Mac that restarts for a change of leader, and V(mac_role) why the run stops there.
+      - V(models) returns the missing models that the run copies to the leader's machine.
       - V(purge) returns the nodes from which the collection has been uninstalled.
       - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
         the voters.
     type: str
     choices:
       [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, mac, mac_confirmation,
-       mac_handover, mac_role, purge, paused, resumed]
+       mac_handover, mac_role, models, purge, paused, resumed]
     required: true
 """
 

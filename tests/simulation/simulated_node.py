@@ -18,6 +18,7 @@ import signal
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import launch
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.internal_jobs import OwnWork
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceState
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Change, Survey
@@ -246,7 +247,7 @@ class Processes(Part):
         return [Job(job.pid, job.pid, "training", job.parent == INIT) for job in visible]
 
     def internal_jobs(self, orchestrator, jobs, read_loops):
-        return None
+        return OwnWork(None)
 
     def count_running(self, jobs):
         return sum(job.pid in [alive.pid for alive in self.node.jobs] for job in jobs)

@@ -15,6 +15,7 @@ import time
 import typing as t
 
 from .._node import secrets
+from .._node.model_files import COPY_PREFIX
 from . import http, parallel
 from .view import Json, as_mapping, epoch_seconds
 
@@ -107,8 +108,8 @@ def read_models(address: str, timeout: float) -> dict[str, float] | None:
     if models is None:
         return None
     files = [(epoch_seconds(model.get("modified")) or 0.0, _file_name(model.get("path"))) for model in models]
-    # Candidates come last, so that any number of newer checkpoints can't displace them.
-    files.sort(key=lambda file: (file[1].startswith("candidate_"), file[0]))
+    # Candidates and our copies come last, so that any number of newer checkpoints can't displace them.
+    files.sort(key=lambda file: (file[1].startswith(("candidate_", COPY_PREFIX)), file[0]))
     return {name: modified for modified, name in files[-MAX_MODELS:] if name and modified}
 
 

@@ -8,24 +8,32 @@ from __future__ import annotations
 import os
 import re
 
-from .._node import procfs
+from .._node.model_files import CANDIDATE, training_starts
 from .observed_node import ObservedNode
 from .schema import ModelFile
 
 MAX_MODELS = 50
-# A training saves its model under this name, which is the only file that the leader fetches.
-CANDIDATE = re.compile(r"candidate_(?P<config>(?P<board>[a-z]+\d*)_(?P<players>\d)p)(_v[\w-]+)?\.pth", re.ASCII)
-# It also saves a copy at each better epoch, and the average of these.
+# A training also saves a copy at each better epoch, and the average of these.
 _CHECKPOINT = re.compile(r"_(\d{8}_\d{6}|averaged)\.pth$")
-_SAVE_OPTION = "--save-path"
 
 
 def candidates(node: ObservedNode) -> list[ModelFile]:
-    """Return the candidate models in the orchestrator's folder, and those that a running training has yet to save."""
+    """Return the node's candidate models, and those that a running training has yet to save."""
     if not node.folder:
         return []
-    folder = f"{node.folder}/models"
-    started = _training_starts(node, os.path.realpath(node.files.real(folder)))
+    own, pushed = f"{node.folder}/models", pushed_folder(node.folder)
+    is_separate = pushed and os.path.realpath(node.files.real(pushed)) != os.path.realpath(node.files.real(own))
+    return [*_in_folder(node, own), *(_in_folder(node, pushed) if pushed and is_separate else ())]
+
+
+def pushed_folder(service_folder: str) -> str | None:
+    """Return where a training saves if the leader has pushed it. Such a training runs in the checkout's root. Pure."""
+    root, name = os.path.split(service_folder)
+    return os.path.join(root, "models") if name == "ai-service" else None
+
+
+def _in_folder(node: ObservedNode, folder: str) -> list[ModelFile]:
+    started = training_starts(os.path.realpath(node.files.real(folder)), node.files, node.procfs)
     models: list[ModelFile] = []
     for name in sorted({*node.files.names(folder), *started}):
         if CANDIDATE.fullmatch(name) and not _CHECKPOINT.search(name):
@@ -34,17 +42,3 @@ def candidates(node: ObservedNode) -> list[ModelFile]:
             is_finished = modified is not None and modified < started.get(name, float("inf"))
             models.append({"path": f"{folder}/{name}", "modified": modified, "is_finished": is_finished})
     return models[:MAX_MODELS]
-
-
-def _training_starts(node: ObservedNode, folder: str) -> dict[str, float]:
-    """Return, for each file in a folder, when the oldest running training that saves to it has started."""
-    starts: dict[str, float] = {}
-    for pid in procfs.pids(node.procfs):
-        words = [part for word in procfs.arguments(pid, node.procfs) or () for part in word.split("=", 1)]
-        process = procfs.process(pid, node.procfs) if _SAVE_OPTION in words[:-1] else None
-        if process is None or process.exited:
-            continue
-        parent, name = os.path.split(words[words.index(_SAVE_OPTION) + 1])
-        if process.cwd is None or os.path.realpath(node.files.real(os.path.join(process.cwd, parent))) == folder:
-            starts[name] = min(starts.get(name, process.started_at), process.started_at)
-    return starts

@@ -12,7 +12,7 @@ import typing as t
 from .._cluster import self_report
 from .._node import address
 from .._release import installed
-from .._service import internal_jobs, job_processes
+from .._service import cordon, internal_jobs, job_processes
 from . import host, job_times, journal, process
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
@@ -195,10 +195,15 @@ def jobs(node: ObservedNode) -> dict[str, int]:
     def read_loops() -> Json | None:
         return http.get_json(process.own_address(node), internal_jobs.LOOPS_PATH, internal_jobs.LOOPS_TIMEOUT)[1]
 
-    internal = internal_jobs.running(node.main["pid"], running, read_loops, node.procfs) if node.main else None
+    own = internal_jobs.OwnWork(None)
+    if node.main:
+        own = internal_jobs.running(node.main["pid"], running, read_loops, node.procfs)
+    running = internal_jobs.with_own_work(running, [own])
     # Self-play comes last, because a node may run very many such jobs.
     listed = sorted(running, key=lambda job: (job.kind == "selfplay", job.start_ticks))[: job_times.MAX_JOBS]
     of_users = job_processes.of_users(running, node.procfs)[: job_times.MAX_JOBS]
-    node.observation["running_work"] = [job.as_work() for job in (*listed, *(internal or ()))] + of_users
-    node.observation["logs_work"] = internal is not None
+    node.observation["running_work"] = [job.as_work() for job in (*listed, *(own.internal or ()))] + of_users
+    node.observation["logs_work"] = own.internal is not None
+    node.observation["logged_trainings"] = list(own.trainings)
+    node.observation["is_cordoned"] = bool(cordon.processes(node.procfs))
     return {**counts, **job_processes.count_jobs(running)}

@@ -23,6 +23,7 @@ from .._release.installed import Engines, Installer, OrchestratorKind, Torch
 from .._release.seeds import SeedList
 from .._service.busy import Work
 from .._service.service_status import Service
+from .._service.work_log import LoggedTraining
 from .._starts.mechanisms import CoordinatorSetting, MechanismKind, SelfUpdate, WatchdogKind
 from .._starts.node_name import Identity
 from .._starts.processes import PublicProcess
@@ -580,6 +581,10 @@ class Observation(t.TypedDict):
     running_work: list[Work]
     # The orchestrator's log shows its work. Otherwise, `running_work` may lack the work inside it.
     logs_work: bool
+    # The trainings that the worker has claimed in the last hours, oldest first.
+    logged_trainings: list[LoggedTraining]
+    # A run keeps the worker from claiming new work.
+    is_cordoned: bool
     # This is always None. Release 1.6.0 has offered it.
     games_unchanged_since: float | None
     forced_leader: bool | None

@@ -14,8 +14,9 @@ import typing as t
 # `handover` is the time between a training's end and the report of its model.
 JobKind = t.Literal["selfplay", "gauntlet", "export", "training", "handover", "other"]
 # A job is the child of an `orchestrator`, or is `internal` to it. After its orchestrator has exited, the `keeper` or
-# `init` holds it. A `user` has started it in a session, such as one of tmux.
-Holder = t.Literal["orchestrator", "internal", "keeper", "init", "user"]
+# `init` holds it. A `user` has started it in a session, such as one of tmux. `nobody` waits for a training that the
+# orchestrator has abandoned or the leader has pushed, although it is still the orchestrator's child.
+Holder = t.Literal["orchestrator", "internal", "keeper", "init", "user", "nobody"]
 Harm = t.Literal["killed", "result_lost"]
 BusyPolicy = t.Literal["wait", "keep_trainings", "leave", "restart"]
 # These wait for the jobs that they don't give up.

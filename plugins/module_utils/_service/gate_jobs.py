@@ -84,23 +84,24 @@ class JobCheck:
         if self._keeper_may_restart:
             self.way = gate_ways.choose(state, orchestrators, bool(self.jobs))
         if not node.parameters["spares_jobs"]:
-            self.jobs = [*self.jobs, *self._internal_jobs([*orchestrators, *self._duplicates])]
+            self.jobs = self._with_own_work([*orchestrators, *self._duplicates])
         return count_jobs(self.jobs)
 
-    def _internal_jobs(self, orchestrators: t.Sequence[local_processes.Orchestrator]) -> list[Job]:
-        """Return the jobs inside the orchestrators. The assumed ones count if no log shows any work."""
+    def _with_own_work(self, orchestrators: t.Sequence[local_processes.Orchestrator]) -> list[Job]:
+        """Return the jobs with those inside the orchestrators. The assumed ones count if no log shows any work."""
         node, roots = self.node, local_processes.roots(orchestrators)
 
         def read_loops() -> Json | None:
             return node.web.get_json(node.voters.own_address, internal_jobs.LOOPS_PATH, internal_jobs.LOOPS_TIMEOUT)[1]
 
-        logged = []
+        own = []
         for pid in dict.fromkeys(roots):
-            logged.append(node.retrying(functools.partial(node.processes.internal_jobs, pid, self.jobs, read_loops)))
-        if orchestrators and all(jobs is None for jobs in logged):
+            own.append(node.retrying(functools.partial(node.processes.internal_jobs, pid, self.jobs, read_loops)))
+        jobs = internal_jobs.with_own_work(self.jobs, own)
+        if orchestrators and all(work.internal is None for work in own):
             pid, ticks = orchestrators[0].pid, orchestrators[0].start_ticks
-            return [Job(pid, ticks, kind, is_internal=True) for kind in node.parameters["assumed_jobs"]]
-        return [job for jobs in logged for job in jobs or ()]
+            return jobs + [Job(pid, ticks, kind, is_internal=True) for kind in node.parameters["assumed_jobs"]]
+        return jobs + [job for work in own for job in work.internal or ()]
 
     def harmed(self) -> list[busy.HarmedWork]:
         """Return the jobs that the operation would harm, now or later."""

@@ -49,6 +49,8 @@ MIN_TRANSFER_SECONDS = 300.0
 _TRANSFERS = re.compile(r"ssh|scp|sftp|rsync|aws|aria2c|curl|wget|git(-.*)?")
 # It uploads the model of a training that has just ended, and only then reports to the leader.
 _MODEL_UPLOAD = re.compile(r"\baws s3 cp \S*candidate_\S*\.pth s3://")
+# It delivers the results of its other trainings, such as those of `/training/start`, in other ways.
+_CANDIDATE_TRAINING = re.compile(r" -m app\.training\.train .*--save-path models/candidate_")
 # A terminal multiplexer keeps the command line of its first session, so a start may kill it like an orphaned job.
 _KILLED_MULTIPLEXER = re.compile(
     r"(\S*/)?(tmux|screen) (?=.*python).*(selfplay|train|gauntlet|export_replay|gpu_parallel_games)", re.I | re.S
@@ -83,10 +85,14 @@ class Job(t.NamedTuple):
     adopted_by_keeper: bool = False
     is_internal: bool = False
     started_at: float | None = None
+    # It is a training that the worker has claimed or the leader has pushed.
+    saves_candidate: bool = False
+    # Its orchestrator still runs, but will not deliver its model.
+    is_unawaited: bool = False
 
     def as_work(self) -> Work:
         """Return the job as the rules in `busy` take it."""
-        holder: Holder = "internal" if self.is_internal else "orchestrator"
+        holder: Holder = "internal" if self.is_internal else "nobody" if self.is_unawaited else "orchestrator"
         if self.adopted_by_init or self.adopted_by_keeper:
             holder = "init" if self.adopted_by_init else "keeper"
         seconds = None if self.started_at is None else round(max(0.0, time.time() - self.started_at), 1)
@@ -221,7 +227,8 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
         if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
             family = [other for other, _kind in candidates.values() if _is_descendant(other.pid, [pid], proc_root)]
             trains = any(may_train(other.argv, other.executable) for other in family)
-            job = Job(pid, process.start_ticks, kind, adopter == 1, trains)
+            saves_candidate = _CANDIDATE_TRAINING.search(" ".join(process.argv or ())) is not None
+            job = Job(pid, process.start_ticks, kind, adopter == 1, trains, saves_candidate=saves_candidate)
             jobs.append(job._replace(adopted_by_keeper=adopter not in (None, 1), started_at=process.started_at))
     return jobs
 

@@ -17,6 +17,7 @@ from .._generation.trial_store import TrialStore
 from .._node.maintenance import Maintenance
 from .._starts.pausing import Rivals, WatchdogError
 from . import local_processes
+from .internal_jobs import OwnWork
 from .job_processes import Job
 from .manager import ServiceError
 from .on_start import OnStart
@@ -63,9 +64,9 @@ class Processes(t.Protocol):
         """Return the jobs of these orchestrators."""
 
     def internal_jobs(
-        self, orchestrator: int, jobs: t.Iterable[Job], read_loops: t.Callable[[], Json | None]
-    ) -> list[Job] | None:
-        """Return the jobs inside an orchestrator, or None if its log does not show them."""
+        self, orchestrator: int, jobs: t.Sequence[Job], read_loops: t.Callable[[], Json | None]
+    ) -> OwnWork:
+        """Return the jobs inside an orchestrator, and the trainings for which it does not wait."""
 
     def count_running(self, jobs: t.Iterable[Job]) -> int:
         """Return how many of these jobs still run."""

@@ -78,6 +78,24 @@ class BusyResult(TaskResult, total=False):
     jobs: list[HarmedWork]
 
 
+class ModelCopy(t.TypedDict):
+    """A node's model, and its copy."""
+
+    node: str
+    path: str
+    modified: float
+    copy: str
+    # Why the copy has not been made. It is empty otherwise.
+    error: str
+
+
+class FetchResult(TaskResult, total=False):
+    """The result of `fetch_models`."""
+
+    copies: list[ModelCopy]
+    staged: list[ModelCopy]
+
+
 class ConfigResult(TaskResult, OptionalResultKeys, total=False):
     """The result of `node_config`."""
 

@@ -43,9 +43,10 @@ class LeadersDelay(t.TypedDict):
     lost_seconds: float
 
 
-# `in_transit` has not been compared yet, or still has time to arrive. `replaced` was missing until the leader got
-# another node's newer model. `unknown` may have arrived before the leader replaced or deleted it.
-ModelState = t.Literal["training", "in_transit", "arrived", "missing", "replaced", "unknown"]
+# `in_transit` has not been compared yet, or still has time to arrive. `stranded` comes from a training that RingRift
+# does not deliver, and `missing` is lacking for any other reason. `recovered` has been copied by a run. `unknown` may
+# have arrived before the leader replaced or deleted it. Release 1.7.0 has stored `replaced`, which means the same.
+ModelState = t.Literal["training", "in_transit", "arrived", "missing", "stranded", "recovered", "unknown", "replaced"]
 
 
 class Model(t.TypedDict):
@@ -55,6 +56,14 @@ class Model(t.TypedDict):
     modified: float
     ended_at: t.Annotated[float, "the last time at which its training is known to have run"]
     state: ModelState
+
+
+class Abandonments(t.TypedDict):
+    """When workers have stopped waiting for their trainings."""
+
+    nodes: t.Annotated[dict[str, float], "when each node last did"]
+    time_limit: t.Annotated[float, "the seconds after which the last one did"]
+    delivered_at: t.Annotated[float | None, "when a training that took longer last delivered its model"]
 
 
 class Trainings(t.TypedDict):
@@ -85,6 +94,7 @@ class Activity(t.TypedDict):
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs do not compute, whether or not jobs run"]
     unserved: t.Annotated[dict[str, Period], "the workers with room for a job whose requests are not accepted"]
     models: t.Annotated[dict[str, list[Model]], "for each node, its trained models, oldest first"]
+    abandonments: Abandonments | None
     trainings: t.Annotated[dict[str, Trainings], "for each node that may train"]
     failures: t.Annotated[dict[str, Failure], "by the outcome, and its node or type of work"]
     queue_full: Period | None
@@ -106,6 +116,7 @@ def empty() -> Activity:
         "unused": {},
         "unserved": {},
         "models": {},
+        "abandonments": None,
         "trainings": {},
         "failures": {},
         "queue_full": None,
@@ -140,6 +151,7 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         "trained_at": first_check["trained_at"],
         "import_errors": first_check["import_errors"],
         "models": first_check["models"],
+        "abandonments": first_check["abandonments"],
         "trainings": first_check["trainings"],
         "failures": first_check["failures"],
         "disabled_work": first_check["disabled_work"],

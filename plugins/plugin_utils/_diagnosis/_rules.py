@@ -27,7 +27,7 @@ from .node import (
     _unreachable,
     _watchdogs,
 )
-from .work import _jobs, _leaders_list, _logs, _models, _outcomes, _queue, _trainings
+from .work import _abandoned, _jobs, _leaders_list, _logs, _models, _outcomes, _queue, _trainings
 
 RULES: tuple[Rule, ...] = (
     # Can the node be checked and changed?
@@ -91,6 +91,7 @@ RULES: tuple[Rule, ...] = (
     _leaders_list.find,
     _outcomes.find,
     _trainings.check_missing_gpu,
+    _abandoned.find,
     _models.find,
     _jobs.check_progress,
     _queue.check_queue,

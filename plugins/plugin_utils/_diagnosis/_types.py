@@ -97,6 +97,7 @@ class GpuCount(t.TypedDict):
     ready: t.Annotated[int, "those that can work"]
     without_job: t.Annotated[int, "those of them that have nothing to do"]
     unknown: t.NotRequired[t.Annotated[int, "those that could not be checked"]]
+    cordoned: t.NotRequired[t.Annotated[bool, "a run keeps those without a job from claiming one"]]
 
 
 class _NodeDiagnosis(t.TypedDict):

@@ -15,7 +15,7 @@ ObstacleName = t.Literal[
     "awaits_leader", "leader_stalled", "raft_needs_voters", "election_fails",
     "voter_replaced", "voters_not_installed", "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
     "voters_unverified", "voters_slow", "voters_removed", "voters_lost", "voters_abstain",
-    "voters_beyond_limit", "voters_in_maintenance",
+    "voters_beyond_limit", "voters_in_maintenance", "model_is_gone",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -49,6 +49,12 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     ),
     "restart_is_futile": Obstacle(
         "Resolve the node's other findings first. Until then, a restart would not help, so runs skip the node.",
+        DIAGNOSE,
+        fails_run=False,
+    ),
+    "model_is_gone": Obstacle(
+        "Another training has overwritten the model, so no run can copy it. If no restart explains the loss, check "
+        "that <leader> can log in to the node over SSH with the `ssh_key` of its entry.",
         DIAGNOSE,
         fails_run=False,
     ),

@@ -14,7 +14,7 @@ Severity = t.Literal["critical", "high", "medium", "low", "info"]
 SEVERITIES: tuple[Severity, ...] = t.get_args(Severity)
 SEVERE: tuple[Severity, ...] = ("critical", "high")
 # The stages of a run that can repair a finding. `overlay` starts Tailscale.
-Stage = t.Literal["hosts file", "configure", "restart", "overlay", "leader"]
+Stage = t.Literal["hosts file", "configure", "restart", "overlay", "leader", "models"]
 
 STABILIZE = Command("ansible-playbook ringrift.p2p.stabilize", "has_preview")
 STABILIZE_NODE = STABILIZE.with_options("-l NODE")

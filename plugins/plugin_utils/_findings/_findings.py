@@ -65,6 +65,8 @@ class FindingDetails(t.TypedDict, total=False):
     path: str | None
     # The other host with the same address.
     duplicate_of: str
+    # The date of each model that a run copies to the leader, by its path on the node.
+    models: dict[str, float]
     # The command with which a run repairs it.
     command: list[str]
     # The orchestrator is still starting, so there is nothing to repair yet.

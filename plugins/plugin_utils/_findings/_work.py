@@ -8,13 +8,14 @@ from __future__ import annotations
 import typing as t
 
 from .._base._command import Command
-from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, UPDATE, Entry, node_command
+from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, STABILIZE, UPDATE, UPDATE_ALL, Entry, node_command
 
 Cause = t.Literal[
     "NO_WORK.idle_gpu", "NO_WORK.nothing_waits", "NO_WORK.held_memory", "NO_WORK.refused", "NO_WORK.not_accepted",
     "NO_WORK.not_accepted_recently", "NO_WORK.cut_off", "NO_WORK.unseen_gpu", "NO_WORK.seems_busy", "NO_WORK.unhealthy",
     "NO_WORK.hung_job", "NO_WORK.gpu_unused", "NO_WORK.trainings_fail", "NO_WORK.no_training",
-    "NO_WORK.trains_without_gpu", "NO_WORK.models_missing", "NO_WORK.model_missing", "NO_WORK.models_unknown",
+    "NO_WORK.trains_without_gpu", "NO_WORK.training_abandoned", "NO_WORK.training_pushed", "NO_WORK.model_missing",
+    "NO_WORK.model_stranded", "NO_WORK.models_unknown",
     "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.full",
     "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
     "WORK_STUCK.no_history", "TRAINING_KILLED.as_selfplay", "TRAINING_KILLED.at_start", "RECURRING_ERROR.logged",
@@ -37,9 +38,9 @@ OUTCOME_OF: dict[str, str] = {
 }
 
 _HISTORY = Command("curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'", "reads")
-_RECOVER_MODEL = (
-    "Run the command on <leader>. It copies the node's newest such model to a new file, and queues that for "
-    "evaluation. Never copy a model over a candidate: it could be promoted on the old one's rating."
+_FETCH_MODELS = (
+    "A run copies it to `models/recovered_…` on <leader>, where RingRift neither rates nor promotes it. The node's "
+    "next training of that board overwrites the original."
 )
 _TRAINS_AGAIN = "It is resolved when the node has finished a training."
 _FIND_WORKER = "Check that a connected node may do this type of work. The command lists the newest waiting items."
@@ -148,22 +149,39 @@ CAUSES: dict[Cause, Entry] = {
         "Kill the training, so that a GPU gets it. The command lists it.",
         first=node_command("pgrep -af app.training.[t]rain", "reads"),
     ),
-    "NO_WORK.models_missing": Entry(
+    "NO_WORK.training_abandoned": Entry(
         "high",
-        "The node's trained models keep failing to reach the leader",
-        "Check that <leader> can log in to the node over SSH with the `ssh_key` of its entry. If trainings take over "
-        "five minutes, check the worker's log for `[worker_pull] _run_once() timed out`: RingRift then never reports "
-        "them, which only a change of its code fixes. "
-        f"{_RECOVER_MODEL}",
-        "It is resolved when the leader has the model of the node's last training.",
+        "RingRift stops waiting for a training after 300 s, so longer ones never reach the leader",
+        "Commit two changes to RingRift, and then update the cluster. In `scripts/p2p/loops/job_loops.py`, add "
+        "`run_timeout=6 * 3600` to the call of `super().__init__` in `WorkerPullLoop`. In "
+        "`app/config/coordination_defaults.py`, raise the default of `RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS` from 1 to "
+        "6. RingRift then kills a training after two hours again, or after four on a large board.",
+        "It is resolved when a training of over 300 s has delivered its model. Until then, `stabilize` fetches the "
+        "finished models.",
+        first=UPDATE_ALL,
+    ),
+    "NO_WORK.training_pushed": Entry(
+        "medium",
+        "The leader pushes trainings to idle GPUs, and RingRift never delivers their models",
+        "Only a change of RingRift's `/start_job` fixes that. `stabilize` fetches the finished models.",
+        "It is resolved a week after the last such training.",
         first=DIAGNOSE,
     ),
     "NO_WORK.model_missing": Entry(
-        "medium",
+        "high",
         "A finished model has not reached the leader",
-        _RECOVER_MODEL,
-        "It is resolved when the leader has that model, or a newer one for the same board.",
-        first=DIAGNOSE,
+        f"{_FETCH_MODELS} If no restart explains the loss, check that <leader> can log in to the node over SSH with "
+        "the `ssh_key` of its entry.",
+        "It is resolved when the leader has that model or its copy.",
+        repair="models",
+        first=STABILIZE,
+    ),
+    "NO_WORK.model_stranded": Entry(
+        "medium",
+        "The model of an abandoned or pushed training is only on its node",
+        _FETCH_MODELS,
+        repair="models",
+        first=STABILIZE,
     ),
     "NO_WORK.models_unknown": Entry(
         "low",

@@ -21,7 +21,7 @@ from ._types import ClusterSnapshot, Goal, Report, ReportedRun, SetupStep
 from ._webhook import URL_FILE
 
 # Repairs that need no node to be configured or restarted.
-REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader")
+REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader", "models")
 KEEP_TRAININGS = "-e p2p_busy=keep_trainings"
 _MAY_RESTART_HEALTHY_NODES = (
     "p2p_force_restart",
@@ -92,8 +92,7 @@ def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     request = _request.of_command(step.command)
     if request is None or request.playbook not in (*TASKS, "stabilize", "rollback"):
         return step
-    default = "keep_trainings" if request.playbook in TASKS else "wait"
-    policy = request.value_of("p2p_busy") or report["run"].get("stored_busy") or default
+    policy = request.value_of("p2p_busy") or report["run"].get("stored_busy") or "keep_trainings"
     nodes = _selfplay_in_the_way(request, report) if policy != "restart" else []
     remaining = [] if report["run"]["check_mode"] or not step.continues else _result.remaining(report)
     nodes = [name for name in nodes if name in remaining or not remaining]
@@ -131,8 +130,9 @@ def _is_repetition(step: NextStep, report: Report) -> bool:
     """Return whether the step would only repeat this run, although the run has made no progress."""
     run = report["run"]
     has_progressed = run.get("lasting") or report["after"]["connected"] > report["before"]["connected"]
+    has_continued = "waited" in run and report["changes"]
     has_undone = run["rollback"] and report["changes"] and not report["stopped"]
-    if step.waits or run["check_mode"] or has_progressed or has_undone or not step.command:
+    if step.waits or run["check_mode"] or has_progressed or has_continued or has_undone or not step.command:
         return False
     return step.command in (rerun_command({**run, "options": []}), rerun_command(run), _request.of(run).command)
 
@@ -198,9 +198,6 @@ def _waiting_step(report: Report, names: list[str]) -> NextStep:
     request = _request.as_task(_request.remainder(run), run)
     if run.get("busy") != "keep_trainings" and set(names).intersection(run.get("selfplay", ())):
         return _continuation("Finish the run on the skipped nodes", request.command)
-    if "waited" in run and _are_unmanaged(names, report):
-        why = f"Finish on {nodes}, which a wait never restarts"
-        return _continuation(why, request.with_options(p2p_busy_wait=None).command, True)
     if not _result.remaining(report, "jobs") and "progress" in run:
         return _held_step(run, request)
     kept = [name for name in _result.remaining(report, "jobs") if report["after"]["nodes"][name].get("keeps_jobs")]

@@ -123,7 +123,7 @@ def as_task(request: Request, run: ReportedRun) -> Request:
 
 def undo(run: ReportedRun, first_run: str) -> Request:
     """Return the rollback of `first_run` and all later runs. It gives up self-play, but no other job."""
-    busy = None if run.get("stored_busy") == "keep_trainings" else "keep_trainings"
+    busy = None if run.get("stored_busy", "keep_trainings") == "keep_trainings" else "keep_trainings"
     return Request("rollback").with_options(p2p_run=first_run, p2p_busy=busy)
 
 

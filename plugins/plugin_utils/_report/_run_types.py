@@ -238,6 +238,8 @@ class JobsPart(t.TypedDict):
     # The jobs for which the run waits up to `job_wait` seconds, and then skips their node.
     later: dict[str, list[HarmedWork]]
     job_wait: float
+    # The nodes that claim no new work until their restart.
+    cordon: list[str]
     # The results that the run does not wait for, and may lose.
     at_risk: dict[str, list[JobAtRisk]]
     training_risk: TrainingRisk
@@ -347,7 +349,21 @@ class MacPlan(t.TypedDict):
     hosts_source: HostsSource
 
 
+class ModelFetch(t.TypedDict):
+    """The missing models that a run copies to the leader's machine."""
+
+    leader: str
+    port: int
+    # The leader's `ai-service`. It is None for a Mac, which only knows that itself.
+    folder: str | None
+    # Why the run can't write to a managed leader. It is empty otherwise.
+    obstacle: str
+    # For each node, the date of each model by its path.
+    models: dict[str, dict[str, float]]
+
+
 class OptionalPart(t.TypedDict, total=False):
+    model_fetch: ModelFetch | None
     macs: dict[str, MacPlan]
     # The run adds a machine or corrects which work a node gets, which the leader only learns at its start.
     changes_workers: bool

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import functools
 import typing as t
 
@@ -16,14 +17,17 @@ from .._base._outcome import OUTCOME_VARIABLE, NodeOutcome, OutcomeStatus, Step,
 from .._base._task_results import (
     ArchiveResult,
     ConfigResult,
+    FetchResult,
     HealthResult,
     HostsFileResult,
     LeaseResult,
     ObserveResult,
     PauseResult,
+    RestartResult,
     TaskResult,
 )
-from .._report._run_types import RunPlan, RunSetup
+from .._report._run_types import ModelFetch, RunPlan, RunSetup
+from .._report._types import Remaining
 from ._types import Confirmation, FollowUpChecks, HeldLeases, MacResult, MacTurn, NodeWait, SetupResult, Wave
 
 _Variables = t.Mapping[str, t.Any]
@@ -40,6 +44,7 @@ _FINAL_STEPS: dict[StepName, str] = {
     "rivals_put_back": "p2p_rivals_put_back",
     "firewall_kept": "p2p_firewall_kept",
     "purged": "__p2p_purged",
+    "models_copied": "__p2p_models_downloaded",
 }
 
 
@@ -53,6 +58,7 @@ class NodeResults:
         self.rollback_preview: ConfigResult = variables.get("p2p_rollback_foreseen") or {}
         self.pause: PauseResult = variables.get("p2p_pause_answer") or {}
         self.evidence: ArchiveResult = variables.get("p2p_evidence_kept") or {}
+        self.model_download: FetchResult = variables.get(_FINAL_STEPS["models_copied"]) or {}
         self.wait: NodeWait = (variables.get("__p2p_awaited") or {}).get("wait") or NodeWait()
         self.final_steps: dict[StepName, TaskResult] = {
             step: variables.get(name) or {} for step, name in _FINAL_STEPS.items()
@@ -62,6 +68,17 @@ class NodeResults:
             # The task has failed before its first step, so it could not return an outcome.
             if result and "returned" not in result:
                 self.outcome.status, self.outcome.failure = OutcomeStatus.FAILED, result
+
+
+def _continued(outcome: NodeOutcome, remaining: Remaining | None) -> NodeOutcome:
+    """Return the outcome of a node on which a later run has worked."""
+    if remaining and remaining["reason"] == "held":
+        return outcome
+    if remaining and remaining["reason"] == "jobs":
+        skipped: RestartResult = {"left": True, "left_cause": remaining["detail"], "left_reason": remaining["detail"]}
+        return dataclasses.replace(outcome, status=OutcomeStatus.SKIPPED, restart=skipped)
+    status = OutcomeStatus.FAILED if remaining else OutcomeStatus.DONE
+    return dataclasses.replace(outcome, status=status, restart={"changed": False, "touched": False})
 
 
 class RunState:
@@ -86,6 +103,9 @@ class RunState:
         leader_edit: HostsFileResult = variables.get("__p2p_leader_edited") or {}
         self.leader_edit = HostsFileResult() if leader_edit.get("skipped") else leader_edit
         self.controller_setup: SetupResult = variables.get("__p2p_controller_setup") or {}
+        # The models that the run copies to the leader. It is empty if there are none.
+        self.model_fetch = t.cast(ModelFetch, (variables.get("__p2p_model_turn") or {}).get("fetch") or {})
+        self.model_upload: FetchResult = variables.get("__p2p_models_uploaded") or {}
         self.limited_to: list[str] | None = variables.get(LIMITED_TO)
         self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}
         self.mac_restart: MacResult = variables.get("__p2p_mac_restarted") or {}
@@ -177,7 +197,26 @@ class RunState:
     @functools.cached_property
     def outcomes(self) -> dict[str, NodeOutcome]:
         """The outcome of each node that the run works on."""
-        return {name: self.node(name).outcome for name in (*self.plan["touched"], *self.plan.get("housekeeping", ()))}
+        outcomes = {
+            name: self.node(name).outcome for name in (*self.plan["touched"], *self.plan.get("housekeeping", ()))
+        }
+        if not self.awaited:
+            return outcomes
+        # After hours, a process's exit no longer belongs to this run's restart.
+        outcomes = {name: dataclasses.replace(outcome, process=None) for name, outcome in outcomes.items()}
+        later = {name: why for name, why in self.later_results.items() if name in outcomes}
+        return {**outcomes, **{name: _continued(outcomes[name], why) for name, why in later.items()}}
+
+    @functools.cached_property
+    def later_results(self) -> dict[str, Remaining | None]:
+        """The nodes of the runs that a long wait has started, each with the reason why it remains."""
+        waits = (self.node(name).wait for name in self.awaited)
+        return max(waits, key=lambda wait: wait.get("later_runs", 0), default=NodeWait()).get("later_results", {})
+
+    @property
+    def wait_is_stopped(self) -> bool:
+        """Whether a long wait has ended because of a failure or another run."""
+        return any(self.node(name).wait.get("is_stopped") for name in self.awaited)
 
     def outcome(self, name: str) -> NodeOutcome:
         """Return the outcome of a node. It is empty if the run does not work on that node."""
@@ -205,11 +244,19 @@ class RunState:
             "hosts_edited": self.hosts_edit,
             "leader_edited": self.leader_edit,
             "settings_created": self.controller_setup,
+            "models_copied": self.model_upload,
         }
         steps = _changes.steps_of_tasks(_changes.CONTROLLER, on_controller)
         for name in dict.fromkeys([*self.outcomes, *others]):
             steps += [*self.node(name).outcome.steps, *_changes.steps_of_tasks(name, self.node(name).final_steps)]
         steps += _changes.steps_of_tasks(self.mac_turn.get("name", ""), {"restarted": self.mac_restart})
+        return list(filter(_changes.is_notable, steps))
+
+    def steps_after_wait(self) -> list[Step]:
+        """Return the steps of a task that have followed its long wait."""
+        steps = _changes.steps_of_tasks(_changes.CONTROLLER, {"settings_created": self.controller_setup})
+        if "name" in self.mac_turn and "mac_handover" not in self.plan:
+            steps += _changes.steps_of_tasks(self.mac_turn["name"], {"restarted": self.mac_restart})
         return list(filter(_changes.is_notable, steps))
 
     def connected_before(self) -> list[str]:

@@ -9,7 +9,7 @@ import typing as t
 
 from .._base._task_results import TaskResult
 from .._report._run_types import MacObstacle, MacPlan
-from .._report._types import SetupStep
+from .._report._types import Remaining, SetupStep
 
 
 class HeartbeatWait(t.TypedDict):
@@ -52,12 +52,16 @@ class WaveHistory(t.TypedDict):
     alive: list[str]
     # When the run began to wait for jobs.
     busy_since: float | None
+    # When the cordons were last started or renewed.
+    cordoned_at: float | None
 
 
 class Wave(WaveHistory):
     """Nodes that restart together, and the conditions for their restart."""
 
     lease_due: bool
+    # The nodes whose cordons have to be renewed now.
+    cordon_due: list[str]
     leader_required: bool
     # For how many more seconds the run may wait for jobs.
     busy_wait: float
@@ -131,5 +135,11 @@ class NodeWait(t.TypedDict, total=False):
     status: str
     free_at: float | None
     retry_at: float
+    cordoned_at: float
+    # How many runs had continued the task when this node's last one ended, and why each of their nodes remains.
+    later_runs: int
+    later_results: dict[str, Remaining | None]
+    # A run has failed, or another one has changed the cluster.
+    is_stopped: bool
     # Why a run could not be made, or has ended without a report.
     error: str

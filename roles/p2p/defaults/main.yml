@@ -27,10 +27,9 @@ p2p_join_grace: 120
 p2p_join_timeout: 180
 # Seconds for which new code or settings must run on one node before a voter gets them.
 p2p_soak: 120
-# What becomes of a node whose start or restart would end training or selfplay: wait for their end for so many seconds and then leave the node for the
-# next run, leave it at once, or restart it all the same.
-p2p_busy: wait
-p2p_busy_wait: 600
+# A restart gives up self-play. It waits this many seconds for other jobs that it would harm, and then skips the node.
+p2p_busy: keep_trainings
+p2p_busy_wait: 360
 # Seconds for which a node that can't be reached is merely away: nothing is planned without it meanwhile.
 p2p_lost_after: 86400
 # Machines that are gone for good, as you know and state.

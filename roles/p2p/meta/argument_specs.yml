@@ -104,25 +104,23 @@ argument_specs:
         version_added: 1.5.0
       p2p_busy:
         description:
-          - What to do if a restart would kill jobs on a node, or lose the result of a training or a gauntlet. V(wait)
-            waits up to O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart)
-            restarts it anyway.
-          - V(keep_trainings) gives up the self-play games in progress, and treats all other jobs like V(wait). GPU
-            workers run self-play nearly all the time, so it is the default of the playbooks C(setup), C(update),
-            C(restart) and C(uninstall).
-          - A failover, a rollback, and the repair of a node that is down, hung or cut off only wait for processes that
-            they would kill. The plan lists the results that they give up.
+          - What to do if a restart would kill jobs on a node, or lose the result of a training or a gauntlet.
+            V(keep_trainings) gives up the self-play games in progress, waits up to O(p2p_busy_wait) for other jobs, and
+            then skips the node. V(wait) also waits for self-play. V(leave) skips a node with any job at once.
+            V(restart) restarts it anyway.
+          - A failover, the revert of a failed run, and the repair of a node that is down, hung or cut off only wait for
+            processes that they would kill. The plan lists the results that they give up.
         type: str
         choices: [wait, keep_trainings, leave, restart]
-        default: wait
+        default: keep_trainings
       p2p_busy_wait:
         description:
-          - How many seconds a run waits for jobs to finish. The nodes that were busy at its start share this time.
-            With V(0), it skips a busy node at once.
-          - The playbooks C(setup), C(update), C(restart) and C(uninstall) only wait if you set this, for example to
-            V(6h). They then hold no lease, and make an ordinary run on each node that becomes free.
+          - How many seconds a run waits for jobs to finish. All nodes share this time. With V(0), it skips a busy node
+            at once.
+          - With a longer time, such as V(6h), the playbooks C(setup), C(update), C(restart) and C(uninstall) release
+            their leases after six minutes, and then make an ordinary run on each node that becomes free.
         type: float
-        default: 600
+        default: 360
       p2p_lost_after:
         description:
           - For this many seconds, an unreachable node counts as temporarily down, and keeps its place as a seed or

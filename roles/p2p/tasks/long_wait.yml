@@ -14,5 +14,16 @@
   ignore_errors: true  # the report lists the node as remaining
   when: inventory_hostname in p2p_report_written.awaited
 
+- name: Observe all nodes again
+  ansible.builtin.include_tasks: last_look.yml
+
+- name: Restart the Mac
+  ansible.builtin.include_tasks: mac.yml
+  when: __p2p_judged.mac_handover is not defined
+
+- name: Finish the task
+  ansible.builtin.include_tasks: finish_task.yml
+  when: __p2p_task in ['setup', 'uninstall']
+
 - name: Check the cluster, and report on all runs
   ansible.builtin.import_tasks: report.yml

@@ -14,6 +14,17 @@
       ansible.builtin.include_tasks: lease.yml
       run_once: true
       when: p2p_wave.lease_due
+
+    - name: Renew the cordons
+      ringrift.p2p.orchestrator_cordon:
+        state: present
+      loop: "{{ p2p_wave.cordon_due }}"
+      delegate_to: "{{ item }}"
+      become: true
+      run_once: true
+      changed_when: false
+      ignore_unreachable: true
+      ignore_errors: true  # the job check protects the node's jobs anyway
   rescue:
     - name: Record why the run stops
       ansible.builtin.set_fact:

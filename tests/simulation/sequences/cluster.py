@@ -31,11 +31,11 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http,
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, hosts_digest, procfs, safe_paths
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import manual_trial, voters
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon, manual_trial, voters
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Job, WorkLoop
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Cordon, Job, WorkLoop
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import (
     NEVER,
     PYTHON,
@@ -102,7 +102,9 @@ class Orchestrator(Process):
 
     def _start(self):
         for job in [
-            job for job in self.world.jobs(self.machine) if job.parent == linux.INIT and "train" in job.argv[1]
+            job
+            for job in self.world.jobs(self.machine)
+            if job.parent == linux.INIT and "train" in " ".join(job.argv[1:3])
         ]:
             job.exit(143)
         preferred = hosts_digest.preferred_leader(pathlib.Path(HOSTS_FILE).read_text())
@@ -180,6 +182,9 @@ class Cluster:
         self.starts, self.heartbeats, self.machines = [], {}, {}
         # All trainings and gauntlets that orchestrators have claimed.
         self.items = []
+        # The trainings that save a model, the lengths of those that wait for each node, and the dates of the models
+        # that the leader has fetched. `abandons` gives the orchestrators RingRift's limit of 300 s.
+        self.trainings, self.queued_trainings, self.received_models, self.abandons = [], {}, {}, False
         self.mac_is_up, self.last_leader, self.mac_leads = True, leader, leader == MAC
         # Whether the operator's file is the one that the Mac's orchestrator uses.
         self.mac_gossips = False
@@ -353,6 +358,8 @@ class Cluster:
             return None, None, self._connect(address, 0)[0].error or f"{address}: timed out", None
         if path == "/loops/status":
             return 200, self.listener(name).work.status(), None, self.now
+        if path == "/models/inventory" and self.trainings:
+            return 200, {"models": self._inventory(name)}, None, self.now
         if path == "/election/reset" and name == MAC:
             self.mac_leads = self.mac.insists
         elif path == "/election/reset":
@@ -374,6 +381,12 @@ class Cluster:
             started = process.started if process else self.EPOCH
             body.update(healthy=True, timestamp=self.now, uptime_seconds=self.now - started)
         return 200, body, None, self.now
+
+    def _inventory(self, name):
+        with self.confined_to(None):
+            folder = self.folder / ("home/ai-service" if name == MAC else f"{name}{FOLDER}") / "models"
+            files = {str(path): path.stat().st_mtime for path in folder.glob("*.pth")}
+        return [{"path": path, "modified": date} for path, date in {**self.received_models, **files}.items()]
 
     def _network(self):
         def sample_round(endpoints, timeout, now=None):
@@ -434,6 +447,7 @@ class Cluster:
         return [
             (command, "run", lambda argv, *_, input_text=None, **__: self.current.run(argv, input_text)),
             (subprocess, "Popen", _refuse),
+            (cordon, "start", lambda: Cordon(self.current)),
             (os, "fork", self._fork),
             (os, "kill", kill),
             (os, "getpid", lambda real=os.getpid: self.program.pid if self.program else real()),

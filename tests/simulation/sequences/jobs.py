@@ -12,10 +12,13 @@ from __future__ import annotations
 import os
 import time
 
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER, PYTHON, Process
 
 LOG = "/root/ringrift/ai-service/logs/p2p_orchestrator.log"
 HANDOVER_SECONDS, CLAIM_SECONDS = 20, 3600
+# Unless its owner has raised that limit, the orchestrator abandons a training after this many seconds.
+PULL_SECONDS = 300
 
 
 class Item:
@@ -29,36 +32,46 @@ class Item:
         self.model = f"candidate_{self.number}"
         # Its next step is due then: the end of a gauntlet, or the report.
         self.due, self.has_ended = NEVER, False
-        self.is_delivered = self.is_fetched = False
+        self.is_delivered = self.is_fetched = self.is_abandoned = False
+        # The model's file on the node, if its training saves one.
+        self.path = None
         self.world.items.append(self)
         orchestrator.work.claim(self)
 
     @property
     def is_open(self):
-        return not self.is_delivered and self.orchestrator.status is None
+        return not (self.is_delivered or self.is_abandoned) and self.orchestrator.status is None
 
     @property
     def is_lost(self):
-        return not self.is_delivered and self.orchestrator.status is not None
+        return not (self.is_delivered or self.is_open)
 
     def end(self, line, seconds):
         self.has_ended, self.due = True, self.world.now + seconds
         self.orchestrator.work.log(line)
 
     def wake(self):
+        if self.kind == "training" and not self.has_ended:
+            self.is_abandoned, self.due, self.orchestrator.work.timed_out_at = True, NEVER, self.world.now
+            self.orchestrator.work.log(
+                f"[worker_pull] _run_once() timed out after {PULL_SECONDS:.1f}s (consecutive: 1)"
+            )
+            return
         if not self.has_ended:
             self.orchestrator.work.log(f"GAUNTLET SUMMARY: {self.model}")
             self.end(f"Gauntlet completed: models/{self.model}.pth (work_id={self.number})", 1)
             return
         self.due, self.is_delivered = NEVER, True
         self.is_fetched = self.leader in self.world.leaders() and self.world.now - self.claimed_at < CLAIM_SECONDS
+        if self.is_fetched and self.path:
+            self.world.received_models[os.path.basename(self.path)] = os.path.getmtime(self.path)
 
 
 class WorkLoop:
     """The loop in which an orchestrator executes items, and the log that it keeps of them."""
 
     def __init__(self, orchestrator):
-        self.orchestrator, self.items = orchestrator, []
+        self.orchestrator, self.items, self.timed_out_at = orchestrator, [], 0.0
 
     def log(self, message):
         world, descriptor = self.orchestrator.world, f"/proc/{self.orchestrator.pid}/fd/3"
@@ -84,12 +97,19 @@ class WorkLoop:
         for item in self.items:
             if item.due <= self.orchestrator.world.now:
                 item.wake()
+        world, machine = self.orchestrator.world, self.orchestrator.machine
+        is_busy = any("train_" in " ".join(process.argv) for process in machine.processes.values())
+        is_busy = is_busy or any(isinstance(job, Training) for job in world.jobs(machine))
+        if world.queued_trainings.get(machine.name) and not (is_busy or any(item.is_open for item in self.items)):
+            Training(self.orchestrator, world.queued_trainings[machine.name].pop(0))
 
     def status(self):
         """Return the response to `/loops/status`. A round only ends once its item is reported."""
         open_since = [item.claimed_at for item in self.items if item.is_open]
         round_end = min(open_since) - 10 if open_since else self.orchestrator.world.now
-        return {"loops": {"worker_pull": {"stats": {"last_success_time": round_end, "last_error_time": 0.0}}}}
+        return {
+            "loops": {"worker_pull": {"stats": {"last_success_time": round_end, "last_error_time": self.timed_out_at}}}
+        }
 
 
 class Job(Process):
@@ -111,6 +131,43 @@ class Job(Process):
         parent = self.machine.processes.get(self.parent)
         grandparent = self.machine.processes.get(parent.parent) if parent else None
         return any(process and process.adopts_orphans for process in (parent, grandparent))
+
+
+class Training(Job):
+    """A training with RingRift's command line, which saves a model. Nothing reports one that the leader has pushed."""
+
+    def __init__(self, orchestrator, seconds, is_pushed=False):
+        world = orchestrator.world
+        folder = os.path.dirname(orchestrator.directory) if is_pushed else orchestrator.directory
+        name = f"models/candidate_hex{len(world.trainings)}_2p.pth"
+        argv = [PYTHON, "-m", "app.training.train", "--epochs", "50", "--save-path", name]
+        Process.__init__(self, orchestrator.machine, argv, orchestrator.pid, orchestrator.unit, directory=folder)
+        self.due, self.path, self.item = self.started + seconds, f"{folder}/{name}", None
+        world.trainings.append(self)
+        if not is_pushed:
+            self.item = Item(orchestrator, "training")
+            self.item.path, self.item.due = self.path, self.started + PULL_SECONDS if world.abandons else NEVER
+            orchestrator.reschedule()
+
+    def wake(self):
+        os.makedirs(os.path.dirname(self.path), exist_ok=True)
+        with open(self.path, "wb") as stream:
+            stream.write(f"the weights of {self.pid}".encode())
+        os.utime(self.path, (self.world.now, self.world.now))
+        super().wake()
+
+
+class Cordon(Process):
+    """The sleeping process with which a run keeps a node from claiming work."""
+
+    name = "sleep"
+
+    def __init__(self, machine):
+        super().__init__(machine, [cordon.NAME, str(cordon.LIFETIME_SECONDS)])
+        self.due = self.started + cordon.LIFETIME_SECONDS
+
+    def wake(self):
+        self.exit(0)
 
 
 class Gauntlet(Item):

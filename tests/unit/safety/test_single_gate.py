@@ -36,6 +36,8 @@ MAY_STOP = {
     # These only stop watchers, and keepers that run no orchestrator.
     SERVICE + "protect",
     SERVICE + "leftovers",
+    # This only stops the sleeping processes that it has started.
+    SERVICE + "cordon",
 }
 # The code that leads to such calls, and who may import it.
 IMPORTERS = {

@@ -112,16 +112,14 @@ def test_a_preview_without_a_wait_predicts_the_skip(play):
 
 
 @pytest.mark.parametrize("kind", ["training", "gauntlet"])
-@pytest.mark.parametrize("reason", ["rollback", "failover", "hang", "policy"])
+@pytest.mark.parametrize("reason", ["failover", "hang", "policy"])
 def test_an_urgent_restart_goes_ahead_and_its_plan_names_the_result(play, kind, reason):
     # Otherwise, the keeper would restart a hung orchestrator before the run does.
     patient_keeper = {"orchestrator_hang_seconds": 86400}
     if reason == "hang":
         play.run("stabilize", patient_keeper)
     item = start(play, kind, FIRST)
-    if reason == "rollback":
-        play.rollback()
-    elif reason == "failover":
+    if reason == "failover":
         play.mac_dies()
         play.run("stabilize", {"p2p_leader": FIRST, "p2p_switched_off": MAC})
     elif reason == "hang":
@@ -134,6 +132,14 @@ def test_an_urgent_restart_goes_ahead_and_its_plan_names_the_result(play, kind, 
     assert item.is_lost, play.last_run.plan_lines + play.last_run.report["problems"]
     assert any(line.startswith(f"at risk  {FIRST}: a {kind}, ") for line in play.last_run.plan_lines)
     assert [job["kind"] for job in play.last_run.report["work"]["lost"][FIRST]] == [kind]
+
+
+@pytest.mark.parametrize("kind", ["training", "gauntlet"])
+def test_a_rollback_skips_a_working_node_with_a_result(play, kind):
+    item = start(play, kind)
+    play.rollback()
+    assert item.is_open
+    assert play.last_run.report["run"]["progress"]["remaining"][WORKER]["reason"] == "jobs"
 
 
 def test_a_training_that_a_crash_has_stranded_delays_nothing(play):

@@ -11,7 +11,8 @@ import sys
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import internal_jobs
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import internal_jobs, work_log
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.internal_jobs import OwnWork
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import RecordedNode, in_turn, part
 
@@ -43,9 +44,12 @@ class Orchestrator:
             for number, message in enumerate(messages):
                 stream.write(f"{moment},{number:03} - p2p_orchestrator - INFO - {message}\n")
 
-    def jobs(self, round_end=PAST, processes=()):
+    def work(self, round_end=PAST, processes=()):
         loops = round_end and {"loops": {"worker_pull": {"stats": {"last_success_time": round_end}}}}
         return internal_jobs.running(self.process.pid, processes, lambda: loops)
+
+    def jobs(self, *arguments):
+        return self.work(*arguments).internal
 
     def kinds(self, *arguments):
         return [job.kind for job in self.jobs(*arguments)]
@@ -112,7 +116,57 @@ def test_a_gauntlet_is_found_in_a_rotated_or_deleted_log_with_its_start(orchestr
 
 @pytest.mark.parametrize(("stage", "is_unreported"), [("preparing", False), ("running", True), ("ended", False)])
 def test_a_silent_orchestrator_has_long_reported_what_has_ended(stage, is_unreported):
-    assert internal_jobs.is_unreported(internal_jobs.Claim("training", 0.0, 0.0, stage), None, 3600.0) is is_unreported
+    assert internal_jobs.is_unreported(work_log.Claim("training", 0.0, 0.0, stage), None, 3600.0) is is_unreported
+
+
+@pytest.mark.parametrize(
+    ("messages", "round_end", "is_awaited"),
+    [
+        ([TRAINING, TRAINS], IN_ROUND, True),
+        ([TRAINING, TRAINS], SILENT, True),
+        ([TRAINING, TRAINS, TIMEOUT], PAST, False),
+        ([TRAINING, TRAINS, TIMEOUT], SILENT, False),
+        # The leader has pushed these.
+        ([SELFPLAY], SILENT, False),
+        ([TRAINING, TRAINS, TRAINED], PAST, False),
+        ([], PAST, False),
+        # Nothing shows that the loop has gone on without it.
+        ([], IN_ROUND, True),
+        ([], SILENT, True),
+    ],
+)
+def test_a_training_is_awaited_unless_the_loop_has_gone_on(orchestrator, messages, round_end, is_awaited):
+    orchestrator.logs(*messages)
+    work = orchestrator.work(round_end, [Job(7, 7, "training", started_at=time.time(), saves_candidate=True)])
+    assert (7 not in work.unawaited, work.internal or []) == (is_awaited, [])
+
+
+def test_another_kind_of_training_stays_awaited(orchestrator):
+    orchestrator.logs(TRAINING, TRAINS, TIMEOUT)
+    assert not orchestrator.work(PAST, [Job(7, 7, "training", started_at=time.time())]).unawaited
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_abandoned"),
+    [
+        ([(0, TRAINING), (5, TRAINS), (300, TIMEOUT)], [True]),
+        ([(0, TRAINING), (5, TRAINS), (420, TIMEOUT)], [True]),
+        ([(0, TRAINING), (299, TIMEOUT)], [True]),
+        ([(0, TRAINING), (5, TRAINS), (290, TRAINED), (299, TIMEOUT)], [True]),
+        ([(0, TRAINING), (5, TRAINS), (100, TRAINED), (440, TIMEOUT)], [False]),
+        ([(0, TRAINING), (340, TIMEOUT)], [False]),
+        ([(0, TRAINING), (5, TRAINS), (50, TRAINED), (60, GAUNTLET), (61, PLAYS), (300, TIMEOUT)], [False]),
+        ([(0, TRAINING), (5, TRAINS), (50, "Worker pull loop starting..."), (400, TIMEOUT)], [False]),
+        ([(0, GAUNTLET), (1, PLAYS), (300, TIMEOUT)], []),
+    ],
+)
+def test_a_timeout_only_abandons_the_training_of_its_own_round(lines, is_abandoned):
+    assert [item["abandoned_at"] is not None for item in work_log.parse(lines).trainings] == is_abandoned
+
+
+def test_an_abandonment_is_still_found_after_a_restart(orchestrator):
+    orchestrator.logs(TRAINING, TRAINS, TIMEOUT, ago=60)
+    assert [item["time_limit"] for item in orchestrator.work().trainings] == [300.0]
 
 
 # --- in the gate ---
@@ -120,14 +174,22 @@ def test_a_silent_orchestrator_has_long_reported_what_has_ended(stage, is_unrepo
 
 def internal(node, kind):
     pid = node.orchestrators[0].pid
-    return [Job(pid, pid, kind, is_internal=True)]
+    return OwnWork([Job(pid, pid, kind, is_internal=True)])
+
+
+@pytest.mark.parametrize(("generations", "is_skipped"), [([], True), (["first"], False)], ids=["no keeper", "keeper"])
+def test_an_unawaited_training_only_delays_a_restart_that_would_kill_it(generations, is_skipped):
+    node = RecordedNode(generations=generations)
+    node.responses["Processes.running_jobs"] = [Job(70, 70, "training")]
+    node.responses["Processes.internal_jobs"] = OwnWork([], [70])
+    part(node.turn(busy="leave"), left=is_skipped, lost_jobs=[])
 
 
 @pytest.mark.parametrize("generations", [[], ["first"]], ids=["without the keeper", "under the keeper"])
 def test_the_gate_waits_for_a_training_and_then_for_its_hand_over(generations):
     node = RecordedNode(generations=generations)
     node.responses["Processes.running_jobs"] = in_turn([Job(70, 70, "training")], [])
-    node.responses["Processes.internal_jobs"] = in_turn([], internal(node, "handover"), [])
+    node.responses["Processes.internal_jobs"] = in_turn(OwnWork([]), internal(node, "handover"), OwnWork([]))
     part(node.turn(busy="keep_trainings", busy_wait=60.0), left=False, waited=10, lost_jobs=[])
 
 
@@ -150,5 +212,5 @@ def test_an_urgent_restart_without_the_keeper_still_kills_no_training():
 @pytest.mark.parametrize(("logged", "is_skipped"), [(None, True), ([], False)])
 def test_the_work_in_the_leaders_queue_counts_unless_the_log_knows_better(logged, is_skipped):
     node = RecordedNode()
-    node.responses["Processes.internal_jobs"] = logged
+    node.responses["Processes.internal_jobs"] = OwnWork(logged)
     part(node.turn(busy="leave", assumed_jobs=["gauntlet"]), left=is_skipped)

@@ -68,6 +68,8 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
     counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle}
     if assessment.unknown:
         counts["unknown"] = assessment.unknown
+    if idle and observation["is_cordoned"]:
+        counts["cordoned"] = True
     return counts
 
 

@@ -111,6 +111,7 @@ def not_seen_working(view: ClusterView, work: Work) -> t.Iterator[str]:
         is_idle = name in view.activity["idle"] and view.activity["idle"][name]["seen"] == work.now
         has_worked = abs(work.now - view.activity["worked_at"].get(name, 0.0)) <= _activity.MAX_GAP
         disabled = disabled_work(view.cluster["hosts"][name])
+        is_idle = is_idle and not work.nodes[name]["is_cordoned"]
         if is_idle and not has_worked and any(work.waiting_for(name, kind) for kind in work.types.keys() - disabled):
             yield name
 
@@ -152,7 +153,9 @@ def _periods(
     result = {name: period for name, period in earlier.items() if name in view.members and name not in halted}
     for name, node in work.nodes.items():
         host = view.cluster["hosts"][name]
-        if _GPU_PROBES.isdisjoint(_status.failed_probes(node)) and None not in node["jobs"].values():
+        if node["is_cordoned"]:
+            result.update({name: _activity.paused(result[name], work.now)} if name in result else {})
+        elif _GPU_PROBES.isdisjoint(_status.failed_probes(node)) and None not in node["jobs"].values():
             period = result.pop(name, None)
             is_unused = _gpus.are_unused(node, host) and not work.has_uncounted_work(name)
             if is_unused and takes_work(node, host) and applies(node):

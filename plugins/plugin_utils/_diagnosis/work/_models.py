@@ -12,7 +12,7 @@ import os
 import typing as t
 
 from ....module_utils._cluster.work_queue import FETCH_SECONDS, FinishedTraining
-from ....module_utils._observation.models import CANDIDATE
+from ....module_utils._node.model_files import CANDIDATE, COPY_PREFIX
 from ....module_utils._observation.schema import ModelFile
 from ..._base import _text
 from ..._findings import _findings
@@ -20,11 +20,9 @@ from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from .._activity import Model, ModelState
 from .._view import ClusterView
-from . import _logs, _model_recovery
+from . import _abandoned, _logs
 from ._workers import Work, work_of
 
-#: RingRift loses some models by itself. This many of one node in a row alert.
-MIN_MISSING = 3  # NO_WORK.models_missing
 #: A model is missing if the leader lacks it this long after the end of its training.
 TRANSFER_SECONDS = 600.0  # NO_WORK.model_missing
 # The leader deletes a candidate that it has evaluated after this many seconds.
@@ -32,7 +30,8 @@ KEPT_SECONDS = 2 * 86400.0
 # rsync keeps a file's date, but some versions round it to whole seconds.
 SAME_DATE = 1.0
 MAX_REMEMBERED, SHOWN_MODELS = 80, 3
-_LOST: tuple[ModelState, ...] = ("missing", "replaced")
+# The leader lacks these models. The second kind has a known cause, which another finding reports.
+_CAUSES: dict[ModelState, Cause] = {"missing": "NO_WORK.model_missing", "stranded": "NO_WORK.model_stranded"}
 
 
 def find(view: ClusterView) -> t.Iterator[Finding]:
@@ -44,22 +43,26 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
             continue
         if any(model["state"] == "in_transit" and _is_due(model, work) for model in models):
             unchecked.append(name)
-        missing = [model for model in reversed(models) if model["state"] == "missing"]
-        in_a_row = _lost_in_a_row(models)
-        if not missing and len(in_a_row) < MIN_MISSING:
-            continue
-        stranded = [model for model in missing if _is_on_node(model, view, name)]
-        evidence = [f"{model['path']}, finished {_age(model, work)} ago" for model in stranded[:SHOWN_MODELS]]
-        if len(in_a_row) > 1 or not stranded:
-            last = f"{len(in_a_row)} trainings" if len(in_a_row) > 1 else "training"
-            evidence.insert(0, f"{names['leader']} has no model from its last {last}")
-        evidence += _logs.quote_matching(_logs.of_leader(view, work), rf"\[ModelFetch\].* from {name}\b")
-        cause: Cause = "NO_WORK.models_missing" if len(in_a_row) >= MIN_MISSING else "NO_WORK.model_missing"
-        command = _model_recovery.command(view, work, name, stranded[0]) if stranded else None
-        yield _findings.make(cause, name, evidence, names, first=command)
+        for state, cause in _CAUSES.items():
+            if lacking := [model for model in reversed(models) if model["state"] == state]:
+                yield _finding(cause, lacking, view, work, name)
     if unchecked and work.queue:
         evidence = [f"it is unknown whether {work.leader} has the last models of {_text.join_names(unchecked, 3)}"]
         yield _findings.make("NO_WORK.models_unknown", None, evidence, names)
+
+
+def _finding(cause: Cause, models: t.Sequence[Model], view: ClusterView, work: Work, name: str) -> Finding:
+    """Return the finding about some of a node's models, newest first. A run repairs it if the node still has any."""
+    kept = [model for model in models if _is_on_node(model, view, name)]
+    evidence = [f"{model['path']}, finished {_age(model, work)} ago" for model in kept[:SHOWN_MODELS]]
+    if lost := len(models) - len(kept):
+        evidence.append(f"the node no longer has {_text.pluralize(lost, 'model')} that the leader has not received")
+    if cause == "NO_WORK.model_missing":
+        evidence += _logs.quote_matching(_logs.of_leader(view, work), rf"\[ModelFetch\].* from {name}\b")
+    files = {model["path"]: model["modified"] for model in kept}
+    names = {"leader": work.leader or "the leader"}
+    finding = _findings.make(cause, name, evidence, names, models=files)
+    return finding if kept else _findings.with_obstacle(finding, "model_is_gone", names)
 
 
 def _age(model: Model, work: Work) -> str:
@@ -80,14 +83,11 @@ def _is_file_of(model: Model, file: ModelFile) -> bool:
     return (model["path"], model["modified"]) == (file["path"], file["modified"])
 
 
-def _lost_in_a_row(models: t.Sequence[Model]) -> list[Model]:
-    """Return the models that were lost since the last one that arrived."""
-    last = max((model["ended_at"] for model in models if model["state"] == "arrived"), default=0.0)
-    return [model for model in models if model["state"] in _LOST and model["ended_at"] > last]
-
-
 def updated(view: ClusterView, work: Work) -> dict[str, list[Model]]:
-    """Return each node's models, oldest first. If one end can't be read, they keep their state."""
+    """Return each node's models, oldest first. `view.activity` must have this check's abandonments.
+
+    If one end can't be read, the models keep their state.
+    """
     result = {}
     for name in view.members:
         models = view.earlier["models"].get(name, [])
@@ -95,8 +95,11 @@ def updated(view: ClusterView, work: Work) -> dict[str, list[Model]]:
         if files is not None:
             models = _with_files(models, files, work, name)
         models = [{**model, "state": _state(model, view, work, name)} for model in models]
-        # Of the files that are gone, only those count that show how many were lost in a row.
-        needed = [*_lost_in_a_row(models), *[model for model in models if model["state"] == "arrived"][-1:]]
+        # A lost model is remembered until the node has a later one whose outcome is known.
+        settled = [model for model in models if model["state"] in ("arrived", "recovered", "stranded")]
+        since = settled[-1]["ended_at"] if settled else 0.0
+        needed = [model for model in models if model["state"] == "missing" and model["ended_at"] > since]
+        needed += [model for model in settled if model["state"] == "arrived"][-1:]
         kept = [
             model
             for model in models
@@ -133,23 +136,41 @@ def _state(model: Model, view: ClusterView, work: Work, name: str) -> ModelState
     """Compare a model with the leader's files."""
     state, file_name = model["state"], os.path.basename(model["path"])
     match = CANDIDATE.fullmatch(file_name)
-    if work.models is None or match is None or state in ("training", "arrived"):
+    if work.models is None or match is None or state in ("training", "arrived", "recovered"):
         return state
-    # The operator's copy has another name, but the same date.
-    dates = (date for other, date in work.models.items() if match["config"] in other)
-    if any(abs(date - model["modified"]) <= SAME_DATE for date in dates):
-        return "arrived"
+    # A copy has another name, but the same date.
+    copies = [
+        other
+        for other, date in work.models.items()
+        if match["config"] in other and abs(date - model["modified"]) <= SAME_DATE
+    ]
+    if copies:
+        return "recovered" if all(other.startswith(COPY_PREFIX) for other in copies) else "arrived"
+    is_undeliverable = _abandoned.is_undeliverable(model, view.observed[name]) if name in view.observed else None
+    if state == "stranded" or is_undeliverable:
+        return "stranded"
     if state in ("replaced", "unknown"):
         return state
+    is_reported = any(_has_written(item, model["path"], model["modified"]) for item in work.trainings_of(name))
+    is_presumed_abandoned = (
+        state == "in_transit"
+        and is_undeliverable is None
+        and not is_reported
+        and _abandoned.abandons_trainings(view, name)
+    )
     leaders_date = work.models.get(file_name)
     if leaders_date is not None and leaders_date > model["modified"]:
         # A model that arrives through S3 has the date of its upload.
         if not _is_from_other_node(model, leaders_date, view, work, name):
             return "arrived"
-        return "replaced" if state == "missing" else "unknown"
-    if state == "in_transit" and leaders_date is None and work.now - model["modified"] > KEPT_SECONDS:
-        return "unknown"
-    return "missing" if _is_due(model, work) else state
+        if state != "missing" and not is_presumed_abandoned:
+            return "unknown"
+    if not _is_due(model, work):
+        return state
+    if is_presumed_abandoned:
+        return "stranded"
+    may_be_deleted = state == "in_transit" and leaders_date is None and work.now - model["modified"] > KEPT_SECONDS
+    return "unknown" if may_be_deleted else "missing"
 
 
 def _is_from_other_node(model: Model, date: float, view: ClusterView, work: Work, name: str) -> bool:

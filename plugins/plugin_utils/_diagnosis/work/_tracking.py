@@ -11,7 +11,7 @@ from ....module_utils._observation.schema import Observation
 from .._activity import Activity
 from .._view import ClusterView
 from ..node import _gpus
-from . import _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _trainings
+from . import _abandoned, _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _trainings
 from ._workers import disabled_work, work_of
 
 
@@ -29,13 +29,15 @@ def with_activity(view: ClusterView) -> ClusterView:
         "job_states": _jobs.job_states(view, work),
         "trained_at": _queue.last_training(view, work),
         "disabled_work": {name: disabled_work(host) for name, host in view.cluster["hosts"].items()},
-        "models": _models.updated(view, work),
+        "abandonments": _abandoned.updated(view, work),
         "unserved": _requests.periods(view, work),
         "idle": _jobs.idle_periods(view, work),
         "worked_at": _jobs.last_work(view, work),
         "unused": _jobs.unused_periods(view, work),
         "queue_full": _queue.full_period(view, work),
     }
+    activity["models"] = _models.updated(view._replace(activity=activity), work)
+    activity["abandonments"] = _abandoned.with_deliveries(view._replace(activity=activity), work)
     activity["waiting"] = _queue.waiting_periods(view._replace(activity=activity), work)
     activity["trainings"] = _trainings.updated(view._replace(activity=activity), work)
     activity["failures"] = _outcomes.updated(view._replace(activity=activity), work)

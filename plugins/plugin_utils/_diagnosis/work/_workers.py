@@ -47,8 +47,10 @@ class Work(t.NamedTuple):
         return items["waiting"] - sum(count for target, count in items["reserved_for"].items() if target != name)
 
     def has_room(self, name: str) -> bool:
-        """Return whether a node is known to do nothing but self-play."""
+        """Return whether a node is known to do nothing but self-play, and may claim more."""
         node = self.nodes[name]
+        if node["is_cordoned"]:
+            return False
         gpus = node["gpus"]["found"] if node["gpus"] else []
         # A GPU that computes without any job of the orchestrator runs a user's program, whatever its name.
         is_used_by_others = has_no_job(node) and any(not _gpus.is_unused(gpu) and gpu["utilization"] for gpu in gpus)

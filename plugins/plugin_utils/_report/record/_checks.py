@@ -132,7 +132,7 @@ def _node(node: NodeSummary, causes: t.Sequence[ReportedFinding], shared_cause: 
     if connection == "DOWN" or any("dead_leader" in finding for finding in causes):
         return {"state": "down", "cause": cause, "gpus": total, "working": 0}
     is_unchecked = not Trait.NO_ACCESS.codes.isdisjoint(node["findings"])
-    has_unknown_gpus = gpus and (gpus.get("unknown") or "jobs" in node.get("failed_probes", ()))
+    has_unknown_gpus = gpus and (gpus.get("unknown") or gpus.get("cordoned") or "jobs" in node.get("failed_probes", ()))
     if is_unchecked or has_unknown_gpus or (connection == "UNKNOWN" and not gpus):
         return {"state": "unknown", "cause": cause, "gpus": total, "working": 0}
     useless = [finding for finding in causes if _wastes_work(finding, node)]

@@ -14,7 +14,7 @@ import typing as t
 from ....module_utils._service import busy
 from ....module_utils._service.operation import plan_stop_and_start
 from ..._diagnosis._types import Diagnosis
-from ..._observation import _running_work
+from ..._observation import _facts, _running_work
 from ..._report._job_types import JobAtRisk, TrainingRisk
 from ..._report._run_types import JobsPart, NodeWork, RunPlan
 from . import _leader_forecast, _node_work
@@ -94,7 +94,7 @@ def plan(
     # A failover includes the restarts without which a second leader would remain, as that of Raft.
     needed = _leader_forecast.needed_restarts(diagnosis, effects.leader)
     always_urgent = {*new_leaders, *effects.stepping_down, *needed} if changes_leader else set()
-    if survey.is_rollback or survey.inputs.recovering:
+    if survey.inputs.recovering:
         always_urgent.update(restarted)
     node_work, later, at_risk = dict(node_work), {}, {}
     for name in restarted:
@@ -122,6 +122,11 @@ def plan(
         "selfplay": [name for name in survey.changeable if busy.count(forecast.harmed(name)).keys() == {"selfplay"}],
         "later": {name: jobs for name, jobs in later.items() if jobs},
         "job_wait": float(settings["p2p_busy_wait"]) if busy.waits(policy, settings["p2p_busy_wait"]) else 0.0,
+        "cordon": [
+            name
+            for name in restarted
+            if not node_work[name]["urgent"] and _needs_cordon(name, survey, bool(later[name]))
+        ],
         "at_risk": {name: jobs for name, jobs in at_risk.items() if jobs},
         "training_risk": risk,
     }
@@ -135,6 +140,13 @@ def with_leader_restart(run_plan: RunPlan, survey: Survey, changes_leader: bool)
     at_risk = {**{name: jobs for name, jobs in reported.items() if jobs}, **run_plan["at_risk"]}
     is_possible = at_risk or _has_unchecked_workers(survey)
     return {**run_plan, "at_risk": at_risk, "training_risk": "possible" if is_possible else "if_started"}
+
+
+def _needs_cordon(name: str, survey: Survey, is_busy: bool) -> bool:
+    """Return whether a node may claim a job that delays its restart. Without a GPU, only a busy node is likely to."""
+    node = survey.observations[name]
+    has_gpu = survey.cluster["hosts"][name]["discrete_gpu"] or bool(node["gpus"] and node["gpus"]["found"])
+    return _facts.is_upstream(node) and bool(_facts.orchestrator_processes(node)) and (has_gpu or is_busy)
 
 
 def _may_be_urgent(work: NodeWork) -> bool:

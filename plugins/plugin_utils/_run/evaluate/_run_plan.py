@@ -21,7 +21,7 @@ from ..._plan import _raft, _wave_order
 from ..._report._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from ..._report._types import SavedPlan
 from ..inputs import _inputs
-from . import _housekeeping, _job_risks, _leader_change, _leader_rollback, _node_work, _work_limits
+from . import _housekeeping, _job_risks, _leader_change, _leader_rollback, _model_fetch, _node_work, _work_limits
 from ._chosen_work import ChosenWork
 from ._desired_cluster import DesiredCluster
 from ._survey import Survey
@@ -98,6 +98,8 @@ def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
     updates = {name: update for name, node in chosen.nodes.items() if (update := node.settings["update_to"])}
     if updates:
         part["commits"] = {name: update["revision"] or "" for name, update in updates.items()}
+    if fetch := _model_fetch.plan(survey, chosen.diagnosis):
+        part["model_fetch"] = fetch
     if chosen.unprotectable:
         part["unprotectable"] = chosen.unprotectable
     if survey.inputs.all_files:
@@ -280,7 +282,15 @@ def _no_file_changes() -> HostsFilePart:
 
 
 def _no_jobs() -> JobsPart:
-    return {"jobs": {}, "selfplay": [], "later": {}, "job_wait": 0.0, "at_risk": {}, "training_risk": "none"}
+    return {
+        "jobs": {},
+        "selfplay": [],
+        "later": {},
+        "job_wait": 0.0,
+        "cordon": [],
+        "at_risk": {},
+        "training_risk": "none",
+    }
 
 
 def without_work(run_plan: RunPlan) -> RunPlan:
@@ -288,7 +298,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     no_nodes: WorkPart = {**empty_record(WorkPart), "reachable": run_plan["reachable"]}
     run_plan = {**run_plan, **no_nodes, **_no_file_changes(), "before": {**run_plan["before"], "work": no_work()}}
     run_plan.pop("mac_handover", None)
-    return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "act": False}
+    return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "model_fetch": None, "act": False}
 
 
 def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:

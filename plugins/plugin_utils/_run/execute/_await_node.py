@@ -17,7 +17,7 @@ from ..._report import _job_text, _report_files, _result
 from ..._report._run_types import NodeWork
 from ..._report._types import Report
 from .._types import NodeWait
-from . import _later_runs, _long_wait, _modules
+from . import _cordon, _later_runs, _long_wait, _modules
 from ._node_steps import ModuleCaller
 
 
@@ -29,13 +29,25 @@ def step(
     first: Report,
     deadline: float,
     wait: NodeWait,
+    has_cordon: bool = False,
     show: t.Callable[[str], None] = lambda _status: None,
 ) -> NodeWait:
     """Take the next step for one node, and return the new state of its wait. `show` announces a step of minutes."""
+
+    def set_cordon(state: t.Literal["present", "absent"]) -> None:
+        cordon = _modules.orchestrator_cordon({"state": state})
+        if has_cordon:
+            call(cordon.module, cordon.arguments, False)
+
     later = _report_files.reports_after(directory, first["run"]["id"])
     if _long_wait.stop_reasons(first, later):
-        return {**wait, "finished": True}
+        return {**wait, "finished": True, "is_stopped": True}
     service, now = work["service"], time.time()
+    if now >= deadline:
+        return {**wait, "finished": True}
+    if _cordon.is_due(wait.get("cordoned_at", 0.0), now):
+        set_cordon("present")
+        wait = {**wait, "cordoned_at": now}
     probe = _modules.orchestrator_busy(
         {
             "name": service["name"],
@@ -45,20 +57,22 @@ def step(
             "busy": t.cast(BusyPolicy, first["run"]["busy"]),
             "spares_jobs": work["spares_jobs"],
             "service_files": {},
-            "urgent": work["urgent"] and work["back"] is not None,
+            "urgent": False,
         }
     )
     result = t.cast(BusyResult, call(probe.module, probe.arguments, False))
     # A probe that has failed proves nothing, so the wait goes on.
-    if result.get("busy") is False and now >= wait.get("retry_at", 0.0):
+    if result.get("busy") is False and wait.get("retry_at", 0.0) <= time.time() < deadline:
         show(f"{name} is free, and gets its run")
-        return _run_unless_taken(name, directory, first, {**wait, "free_at": wait.get("free_at") or now}, deadline)
+        wait = _run_unless_taken(name, directory, first, {**wait, "free_at": wait.get("free_at") or now})
+        set_cordon("absent" if wait["finished"] else "present")
+        return wait
     jobs = result.get("jobs")
     status = _job_text.waiting_for(name, jobs) if jobs else f"waiting to check {name} again"
-    return {**wait, "status": status, "free_at": None, "finished": now >= deadline}
+    return {**wait, "status": status, "free_at": None, "finished": False}
 
 
-def _run_unless_taken(name: str, directory: str, first: Report, wait: NodeWait, deadline: float) -> NodeWait:
+def _run_unless_taken(name: str, directory: str, first: Report, wait: NodeWait) -> NodeWait:
     """Make the node's run, unless that of another node is in progress. The lease would refuse a second one."""
     folder = os.open(os.path.join(directory, first["run"]["id"]), os.O_RDONLY)
     try:
@@ -68,15 +82,18 @@ def _run_unless_taken(name: str, directory: str, first: Report, wait: NodeWait, 
             return {**wait, "finished": False}
         later = _report_files.reports_after(directory, first["run"]["id"])
         if _long_wait.stop_reasons(first, later):
-            return {**wait, "finished": True}
+            return {**wait, "finished": True, "is_stopped": True}
         names = _long_wait.nodes_of_run(name, _long_wait.progress(first, later))
         output = _later_runs.repeat(names, _long_wait.variables(first))
         runs = _long_wait.own_runs(first, _report_files.reports_after(directory, first["run"]["id"]))
     finally:
         os.close(folder)
     if len(runs) == len(_long_wait.own_runs(first, later)):
-        return {**wait, "finished": True, "error": f"its run has ended without a report: {_text.one_line(output)}"}
+        error = f"its run has ended without a report: {_text.one_line(output)}"
+        return {**wait, "finished": True, "is_stopped": True, "error": error}
+    wait = {**wait, "later_runs": len(runs), "later_results": _long_wait.later_results(first, runs)}
     if name not in _result.remaining(runs[-1], "jobs"):
-        return {**wait, "finished": True, "status": f"{name} became free. {_result.sentence(runs[-1])}"}
-    now = time.time()
-    return {**wait, "free_at": None, "retry_at": now + _long_wait.RETRY_SECONDS, "finished": now >= deadline}
+        status = f"{name} became free. {_result.sentence(runs[-1])}"
+        return {**wait, "finished": True, "is_stopped": bool(_long_wait.stop_reasons(first, runs)), "status": status}
+    retry_at = time.time() + _long_wait.RETRY_SECONDS
+    return {**wait, "free_at": None, "retry_at": retry_at, "finished": False}

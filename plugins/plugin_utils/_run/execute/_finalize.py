@@ -15,7 +15,7 @@ from ..._base._task_results import HealthResult, TaskResult, observation_of
 from ..._plan import _raft
 from ..._report._run_types import RunPlan
 from .._state import RunState
-from . import _mac_outcome, _soak, _waves
+from . import _mac_outcome, _model_copies, _soak, _waves
 
 # What remains wrong if a step at the end of a run fails.
 CLEANUP_PROBLEMS: dict[StepName, str] = {
@@ -224,7 +224,7 @@ def run_problems(state: RunState) -> list[str]:
     messages = evaluation_error(run_plan) + [*run_plan.get("moved", ()), *run_plan.get("refusals", ())]
     messages += describe_skipped_nodes(run_plan)
     messages += [f"{name} is skipped: {why['detail']}" for name, why in _waves.held_nodes(state).items()]
-    messages += [*failures(state), *_mac_outcome.problems(state)]
+    messages += [*failures(state), *_mac_outcome.problems(state), *_model_copies.problems(state)]
     # Outside a rollback, a skipped restart is reported as a finding.
     for name, outcome in state.outcomes.items():
         if outcome.restart.get("left") and run_plan["nodes"][name]["back"]:

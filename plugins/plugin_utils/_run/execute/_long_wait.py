@@ -15,7 +15,7 @@ from ....module_utils._node.changes import Change, kinds_of
 from ..._base import _text
 from ..._report import _result
 from ..._report._report import changes_of
-from ..._report._types import Progress, Report, ReportedRun, WaitedNode
+from ..._report._types import Progress, Remaining, Report, ReportedRun, WaitedNode
 from .._state import CONTINUES
 from .._types import NodeWait
 
@@ -28,8 +28,9 @@ def awaited_nodes(report: Report) -> list[str]:
     return _result.remaining(report, "jobs") if _result.status(report) == "unfinished" else []
 
 
-def _is_mac(name: str, report: Report) -> bool:
-    return name in report["cluster"]["nodes"] and report["cluster"]["nodes"][name]["provider"] == "mac"
+def deadline(first: Report, seconds: float) -> float:
+    """Return when the wait ends. The time that the first run has waited counts."""
+    return (epoch_seconds(first["run"]["started"]) or 0.0) + seconds
 
 
 def began(first: Report) -> float:
@@ -49,20 +50,29 @@ def stop_reasons(first: Report, later: t.Sequence[Report]) -> list[str]:
         if run.get("continues") == first["run"]["id"]:
             if _result.status(report) in ("failed", "refused"):
                 return run.get("refusal") or report["problems"]
-        elif report["changes"] and not run["check_mode"]:
+        elif not run["check_mode"] and any(change.kind != "model_copied" for change in _all_changes(report)):
             return [f"the wait has ended, because the run {run['id']} has changed the cluster"]
     return []
 
 
-def progress(first: Report, later: t.Sequence[Report]) -> Progress:
-    """Return the progress of the whole request. For each node, the last run that has worked on it counts."""
-    merged: Progress = {**first["run"]["progress"], "remaining": dict(first["run"]["progress"]["remaining"])}
+def _all_changes(report: Report) -> list[Change]:
+    return [change for done in changes_of(report).values() for change in done]
+
+
+def later_results(first: Report, later: t.Sequence[Report]) -> dict[str, Remaining | None]:
+    """Return why each node of the later runs remains, or None. The last run that has worked on it counts."""
+    results: dict[str, Remaining | None] = {}
     for report in own_runs(first, later):
         if not report["run"].get("refusal"):
             part = report["run"]["progress"]
-            kept = {name: why for name, why in merged["remaining"].items() if name not in part["nodes"]}
-            merged["remaining"] = {**kept, **part["remaining"]}
-    return merged
+            results.update({name: part["remaining"].get(name) for name in part["nodes"]})
+    return results
+
+
+def progress(first: Report, later: t.Sequence[Report]) -> Progress:
+    """Return the progress of the whole request, as its runs have reported it."""
+    results = {**first["run"]["progress"]["remaining"], **later_results(first, later)}
+    return {**first["run"]["progress"], "remaining": {name: why for name, why in results.items() if why}}
 
 
 def variables(first: Report) -> dict[str, object]:
@@ -87,22 +97,30 @@ def lost_commit(first: Report, later: t.Sequence[Report], revisions: t.Mapping[s
     )
 
 
-def final_report(first: Report, later: t.Sequence[Report], check: Report, waits: t.Mapping[str, NodeWait]) -> Report:
+class Ending(t.NamedTuple):
+    """What the task has found and done after the wait."""
+
+    progress: Progress
+    changes: t.Mapping[str, t.Sequence[Change]]
+    # What has gone wrong, and what has only kept a Mac from its turn.
+    failures: t.Sequence[str]
+    problems: t.Sequence[str]
+    required_step: list[str]
+    notes: list[str]
+
+
+def final_report(
+    first: Report, later: t.Sequence[Report], check: Report, waits: t.Mapping[str, NodeWait], ending: Ending
+) -> Report:
     """Return the report of the whole request. `check` is the diagnosis after the wait."""
-    runs, whole = [first, *own_runs(first, later)], progress(first, later)
-    for name in whole["nodes"]:
-        if _is_mac(name, first):
-            continue
-        vitals = check["after"]["nodes"][name].get("vitals") if name in check["after"]["nodes"] else None
-        has_commit = vitals is not None and whole.get("commit", "").startswith(vitals["revision"] or "?")
-        if "commit" in whole and name not in whole["remaining"] and not has_commit:
-            detail = "it no longer runs the commit" if vitals else "it could not be checked"
-            whole["remaining"][name] = {"reason": "skipped" if vitals else "unknown", "detail": detail}
-    errors = [f"{name}: {wait['error']}" for name, wait in waits.items() if "error" in wait]
+    runs = [first, *own_runs(first, later)]
+    errors = [*(f"{name}: {wait['error']}" for name, wait in waits.items() if "error" in wait), *ending.failures]
     stopped, changes = [*stop_reasons(first, later), *errors], dict[str, list[Change]]()
-    for report in runs:
-        for name, done in changes_of(report).items():
+    for part in (*map(changes_of, runs), ending.changes):
+        for name, done in part.items():
             changes.setdefault(name, []).extend(done)
+    # The notes of a removal are about its remainder, and so outdated.
+    notes = [note for report in runs if not first["run"]["rollback"] for note in report["run"].get("notes", ())]
     waited: dict[str, WaitedNode] = {
         name: {"free_after": None if (free_at := wait.get("free_at")) is None else round(free_at - began(first))}
         for name, wait in waits.items()
@@ -118,14 +136,15 @@ def final_report(first: Report, later: t.Sequence[Report], check: Report, waits:
         "hosts_file": None,
         "undoes": "",
         "refused": False,
-        "progress": whole,
+        "progress": ending.progress,
+        "notes": list(dict.fromkeys([*notes, *ending.notes])),
         "waited": waited,
         "wait_stopped": bool(stopped),
         "failed": bool(errors) or _result.status(runs[-1]) == "failed",
-        "required_step": runs[-1]["run"].get("required_step", []),
+        "required_step": runs[-1]["run"].get("required_step") or ending.required_step,
         "first_run": (lasting[0].get("first_run") or lasting[0]["id"]) if lasting else "",
     }
-    problems = [*stopped, *check["problems"]]
+    problems = [*stopped, *ending.problems, *check["problems"]]
     return {
         **check,
         "run": run,

@@ -78,6 +78,10 @@ class BusyArguments(operation.ServiceLocation):
     service_files: dict[str, str]
 
 
+class CordonArguments(t.TypedDict):
+    state: t.Literal["present", "absent"]
+
+
 class MaintenanceArguments(t.TypedDict, total=False):
     maintenance: t.Literal["present", "absent"]
     reason: str
@@ -115,6 +119,7 @@ orchestrator_alive = Module[AliveArguments, AliveResult]("orchestrator_alive")
 orchestrator_busy = Module[BusyArguments, BusyResult]("orchestrator_busy")
 orchestrator_bundle = Module[BundleArguments, ArchiveResult]("orchestrator_bundle")
 orchestrator_checkout = Module[CheckoutArguments, TaskResult]("orchestrator_checkout")
+orchestrator_cordon = Module[CordonArguments, TaskResult]("orchestrator_cordon")
 orchestrator_release = Module[ReleaseArguments, TaskResult]("orchestrator_release")
 orchestrator_service = Module[ServiceArguments, RestartResult]("orchestrator_service")
 orchestrator_watch = Module[operation.ServiceLocation, TaskResult]("orchestrator_watch")

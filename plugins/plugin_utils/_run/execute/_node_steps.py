@@ -14,7 +14,7 @@ from ..._base import _changes
 from ..._base._outcome import NodeOutcome, OutcomeStatus, StepName
 from ..._base._task_results import RestartResult, TaskResult
 from ..._report._run_types import NodeWork
-from ._modules import Call, Result
+from ._modules import Call, Result, orchestrator_cordon
 
 # Runs a module on the node. It takes the module's name, its arguments, and whether to use check mode.
 ModuleCaller = t.Callable[[str, t.Mapping[str, object], bool], TaskResult]
@@ -45,6 +45,8 @@ class NodeSteps(abc.ABC):
         self.node, self.outcome = "", NodeOutcome()
         # An action replaces this with a function that shows the jobs for which the node waits.
         self.show_wait: t.Callable[[list[HarmedWork]], None] = lambda _jobs: None
+        # An action sets this if the run cordons the node.
+        self.has_cordon = False
         # The steps of this task with their full results, in order.
         self.log: list[tuple[StepName, TaskResult]] = []
 
@@ -65,6 +67,11 @@ class NodeSteps(abc.ABC):
     def call(self, call: Call[Result], preview: bool = False) -> Result:
         """Run a module without recording it, or only predict its result if `preview` is set."""
         return t.cast(Result, self._call(call.module, call.arguments, preview or self.check_mode))
+
+    def set_cordon(self, state: t.Literal["present", "absent"]) -> None:
+        """Start, renew or lift the node's cordon. The job check protects its jobs even if this fails."""
+        if self.has_cordon and not self.check_mode:
+            self.call(orchestrator_cordon({"state": state}))
 
     def record(self, name: StepName, result: Result) -> Result:
         """Record a step that has happened, and return its result."""

@@ -33,6 +33,7 @@ class NodeRepair(NodeHousekeeping):
 
     def run(self) -> None:
         """Repair the node."""
+        self.set_cordon("present")
         try:
             self.keep_house()
             self.stop_watchdogs()

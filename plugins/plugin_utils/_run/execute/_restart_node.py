@@ -16,6 +16,7 @@ from ..._report import _job_text
 from ..._report._run_types import NodeWork, RollbackTarget, former_leaders, voters_needed
 from .._state import RunState
 from .._types import Wave
+from . import _cordon
 from ._modules import ServiceOperation, node_config, orchestrator_busy, orchestrator_service
 from ._node_steps import ModuleCaller, NodeSteps, StepFailed, unless_failed
 
@@ -81,6 +82,7 @@ class NodeRestart(NodeSteps):
     def __init__(self, work: NodeWork, call: ModuleCaller, check_mode: bool, options: ServiceOptions) -> None:
         super().__init__(work, call, check_mode)
         self.options = options
+        self._cordoned_at = time.time()
 
     def run(self) -> None:
         """Restart the node or roll it back, and set the status of its outcome."""
@@ -110,6 +112,17 @@ class NodeRestart(NodeSteps):
             outcome.status = OutcomeStatus.SKIPPED
         if work["back"] and _is_untouched(result):
             self.cancel_rollback()
+        # A skipped node may yet be waited for. The end of the run lifts its cordon.
+        if result and not result.get("left"):
+            self.set_cordon("absent")
+
+    def _keep_waiting(self, jobs: list[busy.HarmedWork]) -> None:
+        """Show the jobs that are in the way, and keep the cordon alive."""
+        if jobs:
+            self.show_wait(jobs)
+        if _cordon.is_due(self._cordoned_at, time.time()):
+            self._cordoned_at = time.time()
+            self.set_cordon("present")
 
     def roll_back(self, rollback: RollbackTarget) -> None:
         """Start what ran before the last generation."""
@@ -168,7 +181,7 @@ class NodeRestart(NodeSteps):
                     "awaited_jobs": jobs,
                 }
                 return False
-            self.show_wait(jobs)
+            self._keep_waiting(jobs)
             time.sleep(min(JOB_PROBE_INTERVAL, max(0.0, deadline - time.time())))
         self.options = {**options, "busy_wait": max(0.0, deadline - time.time())}
         return True
@@ -187,8 +200,7 @@ class NodeRestart(NodeSteps):
             awaited = result.get("awaited_jobs") or awaited or []
             if not (is_busy and busy.waits(self.options["busy"], limit - waited)):
                 break
-            if awaited:
-                self.show_wait(awaited)
+            self._keep_waiting(awaited)
         if awaited:
             result["awaited_jobs"] = awaited
         if is_busy and busy.waits(self.options["busy"], limit):

@@ -8,45 +8,21 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
-import typing as t
 
 from ansible import constants as C
 
 from ..._report import _webhook
 from ..._report._types import SetupStep
-from ..inputs._task_settings import JOB_CHOICES
 from . import _schedule, _schedulers
 
-_COMMENT = """\
----
-# Your settings for ringrift.p2p.
-# A restart gives up the self-play games in progress. A node with any other job is skipped at once.
-"""
+CONTENT = "---\n# Your settings for ringrift.p2p.\n"
 
 
-class SettingsFile(t.NamedTuple):
-    """What to do about the settings file."""
-
-    path: pathlib.Path
-    # The content to create. It is empty if the file exists, because it then belongs to the operator.
-    content: str
-    notes: list[str]
-
-
-def plan_settings_file(inventory_folder: str, stored: t.Container[str], typed: t.Container[str] = ()) -> SettingsFile:
-    """Return the settings file. It leaves out the `stored` settings, because it would override the operator's.
-
-    The `typed` settings hide what an existing file says, so the notes don't ask for them.
-    """
+def missing_settings_file(inventory_folder: str) -> pathlib.Path | None:
+    """Return the path of the settings file, or None if the operator has one under any name that Ansible reads."""
     folder = pathlib.Path(inventory_folder, "group_vars")
-    lines = {name: f"{name}: {value}" for name, value in JOB_CHOICES.items() if name not in stored}
     candidates = (folder / f"p2p{extension}" for extension in ("", *C.YAML_FILENAME_EXTENSIONS))
-    existing = next(filter(os.path.lexists, candidates), None)
-    if existing is None:
-        return SettingsFile(folder / "p2p.yml", _COMMENT + "".join(f"{line}\n" for line in lines.values()), [])
-    advice = f"So that no run waits for self-play or trainings, add this to {shown(existing)}:"
-    missing = [line for name, line in lines.items() if name not in typed]
-    return SettingsFile(existing, "", [advice, *missing] if missing else [])
+    return None if any(map(os.path.lexists, candidates)) else folder / "p2p.yml"
 
 
 def shown(path: pathlib.Path) -> str:
@@ -54,11 +30,11 @@ def shown(path: pathlib.Path) -> str:
     return str(path).removeprefix(os.path.join(os.getcwd(), ""))
 
 
-def create(file: SettingsFile) -> None:
+def create(path: pathlib.Path) -> None:
     """Create the file, unless it has appeared meanwhile. It is private, because it will hold URLs. Raises OSError."""
-    file.path.parent.mkdir(exist_ok=True)
-    with open(os.open(file.path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as stream:
-        stream.write(file.content)
+    path.parent.mkdir(exist_ok=True)
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as stream:
+        stream.write(CONTENT)
 
 
 def next_step(has_webhook_setting: bool) -> SetupStep | None:

@@ -21,6 +21,7 @@ from .._state import RunState
 from .._types import Wave, WaveHistory
 from ..evaluate import _leader_forecast
 from ..evaluate._commit_trial import NO_WORKER
+from . import _cordon
 
 # If a restart fails at one of these steps, the node was not stopped.
 STEPS_BEFORE_STOP: tuple[FailedStep, ...] = ("parameters", "guard", "jobs", "leader", "startup")
@@ -49,10 +50,13 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
     held = held_voters(state)
     nodes = [] if stopped else [name for name in chosen if not (state.outcome(name).loses_turn or name in held)]
     busy_since = history["busy_since"]
-    if busy_since is None and not run_plan["later"].keys().isdisjoint(nodes):
+    # A cordoned node's jobs run out during the earlier waves and their soak, so that time counts as waiting.
+    if busy_since is None and not run_plan["later"].keys().isdisjoint([*nodes, *run_plan["cordon"]]):
         busy_since = now
     waited = 0.0 if busy_since is None else now - busy_since
     lease_age = now - state.leases.get("since", now)
+    cordoned_at = history["cordoned_at"] or state.leases.get("since", now)
+    cordon_due = _cordon.active(state) if nodes and _cordon.is_due(cordoned_at, now) else []
     has_quorum = len(alive) >= run_plan["before"]["state"]["quorum"]["majority"]
     return {
         "nodes": nodes,
@@ -65,6 +69,8 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
         "alive": sorted(alive),
         "lease_due": bool(nodes) and lease_age > float(settings["p2p_lease_seconds"]) / 3,
         "leader_required": agreed and run_plan["expects_leader"],
+        "cordon_due": cordon_due,
+        "cordoned_at": now if cordon_due else cordoned_at,
         "busy_since": busy_since,
         "busy_wait": max(0.0, float(settings["p2p_busy_wait"]) - waited),
         "foreseen": sorted(alive | _unchecked_voters(run_plan)) if check_mode else [],
@@ -91,7 +97,8 @@ def held_nodes(state: RunState) -> dict[str, Remaining]:
     """Return why nodes have not got the commit of an update, although nothing is wrong with them."""
     past = state.last_wave["past"] if state.last_wave and not state.last_wave["stopped"] else []
     missed = [name for name in held_voters(state) if name in past and name not in had_turn(state)]
-    return {**state.plan.get("trial", {}).get("held", {}), **dict.fromkeys(missed, NO_WORKER)}
+    held = {**state.plan.get("trial", {}).get("held", {}), **dict.fromkeys(missed, NO_WORKER)}
+    return {name: why for name, why in held.items() if state.later_results.get(name, why) == why}
 
 
 def upcoming(state: RunState, last: WaveHistory) -> list[str]:
@@ -119,6 +126,7 @@ def _before_first_wave(run_plan: RunPlan) -> WaveHistory:
         "leader_agreed": _leader_forecast.has_lasting_agreement(run_plan["before"]) and not slow,
         "alive": state["quorum"]["alive_ids"],
         "busy_since": None,
+        "cordoned_at": None,
     }
 
 

@@ -130,8 +130,7 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     protects = "p2p_protecting" in task_vars and action._task.get_play().vars.get("p2p_protecting")
     task = task_of(action) if _task_settings.VARIABLE in task_vars else None
     if task:
-        chosen = chosen_settings(action, task_vars)
-        run_settings = _task_settings.with_task(run_settings, task, chosen, _command_line.can_be_repeated())
+        run_settings = _task_settings.with_task(run_settings, task, _command_line.can_be_repeated())
     if task == "restart" and not task_vars.get("ansible_limit"):
         errors.append(
             f"restart needs -l with the nodes to restart: `{_catalogue.RESTART_NODE.replace('NODE', '<node>')}`"

@@ -5,11 +5,6 @@
 
 from __future__ import annotations
 
-import os
-import shlex
-import subprocess
-import sys
-
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
@@ -22,7 +17,8 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
     WorkingCluster,
 )
 
-MISSING, SEVERAL, UNKNOWN = "NO_WORK.model_missing", "NO_WORK.models_missing", "NO_WORK.models_unknown"
+ABANDONED, PUSHED = "NO_WORK.training_abandoned", "NO_WORK.training_pushed"
+MISSING, STRANDED, UNKNOWN = "NO_WORK.model_missing", "NO_WORK.model_stranded", "NO_WORK.models_unknown"
 OTHER_BOARDS = ("candidate_hex8_3p.pth", "candidate_square8_2p.pth", "candidate_square8_2p_v4.pth")
 
 
@@ -31,12 +27,14 @@ def cluster():
     return WorkingCluster()
 
 
-def lose_three(cluster):
-    found = []
-    for _number in range(3):
-        cluster.write_model()
-        found += cluster.check(HOUR)
-    return found
+def claim(cluster, ago, is_abandoned, node=WORKER):
+    """Add a training to a node's log."""
+    claimed_at = cluster.now - ago
+    end = {"abandoned_at": claimed_at + 300, "time_limit": 300.0} if is_abandoned else {}
+    cluster[node]["logs_work"] = True
+    cluster[node]["logged_trainings"].append(
+        {"claimed_at": claimed_at, "abandoned_at": None, "time_limit": None, **end}
+    )
 
 
 def deliver_from_other_node(cluster):
@@ -56,7 +54,8 @@ def test_the_first_check_finds_a_model_of_which_the_queue_knows_nothing(cluster,
     cluster.models = {name: cluster.now - age for name, age in leaders.items()}
     cluster.write_model(HOUR)
     assert cluster.check() == [MISSING]
-    assert cluster.findings[0]["severity"] == "medium"
+    assert cluster.findings[0]["severity"] == "high"
+    assert cluster.findings[0]["repair"] == "models"
     assert cluster.evidence == f"/r/models/{MODEL}, finished 60 min ago"
 
 
@@ -80,40 +79,131 @@ def test_a_model_that_is_being_fetched_is_not_missing_although_its_best_epoch_wa
     assert cluster.check() == []
 
 
-def test_three_in_a_row_alert_although_each_overwrites_the_last(cluster):
-    assert lose_three(cluster) == [MISSING, MISSING, SEVERAL]
-    assert cluster.findings[0]["severity"] == "high"
-
-
-def test_three_boards_in_a_row_alert_at_the_first_check(cluster):
-    for number, name in enumerate(OTHER_BOARDS, 1):
-        cluster.write_model(number * HOUR, name)
-    assert cluster.check() == [SEVERAL]
-
-
-def test_lost_models_with_an_arrival_between_them_are_one_minor_finding(cluster):
-    for number, name in enumerate(OTHER_BOARDS, 1):
-        cluster.write_model(number * HOUR, name)
-    cluster.train(1.5 * HOUR, arrives=True)
-    assert cluster.check() == [MISSING]
-
-
-def test_only_a_delivery_from_the_same_node_ends_the_alert(cluster):
-    lose_three(cluster)
-    assert cluster.check(72 * HOUR) == [SEVERAL]
-    deliver_from_other_node(cluster)
-    assert cluster.check(HOUR) == [SEVERAL]
+def test_an_overwritten_model_stays_reported_until_the_node_delivers_one(cluster):
+    cluster.write_model(HOUR)
+    cluster.check()
     cluster.write_model(is_finished=False)
-    assert cluster.check(HOUR) == [SEVERAL]
+    assert cluster.check(HOUR) == [MISSING]
+    assert (cluster.findings[0]["repair"], cluster.findings[0]["obstacle"]) == (None, "model_is_gone")
     cluster.train(0, arrives=True)
     assert cluster.check(60) == []
 
 
-def test_a_single_lost_model_no_longer_matters_once_the_leader_has_a_newer_one(cluster):
+def test_a_model_that_is_overwritten_before_it_is_due_is_reported(cluster):
+    cluster.write_model(30)
+    assert cluster.check() == []
+    cluster.write_model(is_finished=False)
+    assert cluster.check(1800) == [MISSING]
+
+
+def test_a_missing_model_stays_missing_when_another_node_delivers_that_board(cluster):
     cluster.write_model(HOUR)
     assert cluster.check() == [MISSING]
     deliver_from_other_node(cluster)
+    assert cluster.check(60) == [MISSING]
+
+
+def test_a_copy_resolves_the_finding_for_good(cluster):
+    cluster.write_model(HOUR)
+    cluster.check()
+    cluster.models = {"recovered_hex8_2p_20260125T020000Z_node.pth": cluster.worker["models"][0]["modified"]}
     assert cluster.check(60) == []
+    cluster.models = {}
+    assert cluster.check(60) == []
+
+
+def test_an_abandoned_training_is_one_high_finding_before_it_has_a_model(cluster):
+    for node in (WORKER, VOTERS[0]):
+        claim(cluster, 301, is_abandoned=True, node=node)
+    assert cluster.check() == [ABANDONED]
+    assert (cluster.findings[0]["severity"], cluster.findings[0]["node"]) == ("high", None)
+
+
+@pytest.mark.parametrize(("kind", "causes"), [("training", [ABANDONED]), ("gauntlet", [])])
+def test_without_claims_in_the_log_the_queue_shows_whose_timeout_it_is(cluster, kind, causes):
+    cluster.add(kind, "claimed", 400, claimed_by=WORKER)
+    cluster.log(
+        "[worker_pull] _run_once() timed out after 300.0s (consecutive: 1)", ago=100.0, level="warning", count=1
+    )
+    assert cluster.check() == causes
+
+
+def test_it_explains_its_model_at_once(cluster):
+    claim(cluster, 900, is_abandoned=True)
+    cluster.write_model(10)
+    assert cluster.check() == [ABANDONED, STRANDED]
+    assert (cluster.findings[1]["severity"], cluster.findings[1]["repair"]) == ("medium", "models")
+
+
+def test_it_explains_a_model_to_which_the_log_no_longer_reaches(cluster):
+    claim(cluster, 900, is_abandoned=True)
+    cluster.check()
+    cluster.worker["logged_trainings"].clear()
+    cluster.write_model(-HOUR)
+    assert cluster.check(9 * HOUR) == [ABANDONED, STRANDED]
+
+
+@pytest.mark.parametrize("is_logged", [True, False])
+def test_it_does_not_explain_a_short_training_whose_model_was_not_fetched(cluster, is_logged):
+    claim(cluster, 2 * HOUR, is_abandoned=True)
+    cluster.check()
+    cluster.worker["logged_trainings"].clear()
+    if is_logged:
+        claim(cluster, 1400, is_abandoned=False)
+    cluster.add("training", "completed", 1200, took=200, claimed_by=WORKER, result={"model_path": f"models/{MODEL}"})
+    cluster.write_model(1205)
+    assert sorted(cluster.check()) == [MISSING, ABANDONED]
+
+
+def test_neither_time_nor_a_copy_nor_a_short_training_resolves_it(cluster):
+    claim(cluster, 900, is_abandoned=True)
+    cluster.write_model(10)
+    cluster.models = {"recovered_hex8_2p_1_node.pth": cluster.now - 10}
+    assert cluster.check() == [ABANDONED]
+    cluster.worker["logged_trainings"].clear()
+    assert cluster.check(240 * HOUR) == [ABANDONED]
+    cluster.add("training", "completed", 5, took=200, claimed_by=WORKER, result={"model_path": f"models/{MODEL}"})
+    cluster.write_model(10)
+    cluster.models[MODEL] = cluster.now - 10
+    assert cluster.check() == [ABANDONED]
+
+
+@pytest.mark.parametrize("source", ["queue", "log"])
+def test_a_long_training_that_arrives_resolves_it_until_the_next_abandonment(cluster, source):
+    claim(cluster, 2 * HOUR, is_abandoned=True)
+    assert cluster.check() == [ABANDONED]
+    claim(cluster, 700, is_abandoned=False)
+    cluster.train(60, arrives=True)
+    if source == "log":
+        cluster.items.clear()
+    else:
+        cluster.worker["logged_trainings"].clear()
+    assert [cluster.check(), cluster.check(HOUR)] == [[], []]
+    claim(cluster, 301, is_abandoned=True)
+    assert cluster.check() == [ABANDONED]
+
+
+def test_a_pushed_training_is_a_medium_finding_and_its_model_is_fetched(cluster):
+    cluster.worker["orchestrator"]["folder"] = "/r/ai-service"
+    cluster.write_model(10)
+    # The leader's newer file comes from a claimed training.
+    cluster.models[MODEL] = cluster.now
+    assert sorted(cluster.check()) == [STRANDED, PUSHED]
+    assert {item["severity"] for item in cluster.findings} == {"medium"}
+    cluster.models["recovered_hex8_2p_1_node.pth"] = cluster.now - 10
+    assert [cluster.check(), cluster.check(8 * 24 * HOUR)] == [[PUSHED], []]
+
+
+def test_a_cordoned_worker_has_no_finding(cluster):
+    cluster.idle()
+    cluster.add("training", "pending", HOUR)
+    cluster.add("training", "claimed", claimed_by="elsewhere")
+    cluster.worker["is_cordoned"] = True
+    assert cluster.watch(7) == []
+    assert cluster.report["after"]["nodes"][WORKER]["gpus"]["cordoned"]
+    cluster.worker["is_cordoned"] = False
+    assert cluster.check(60) == []
+    assert cluster.watch(1) != []
 
 
 @pytest.mark.parametrize("later", [{}, {MODEL: 1.0}], ids=["deleted", "replaced by an older one"])
@@ -131,10 +221,11 @@ def test_an_old_model_that_the_leader_may_have_deleted_is_no_finding(cluster):
 
 @pytest.mark.parametrize("failure", ["has_models", "has_queue", "worker's disk"])
 def test_a_failed_source_resolves_nothing(cluster, failure):
-    lose_three(cluster)
+    cluster.write_model(HOUR)
+    cluster.check()
     if failure == "worker's disk":
         cluster.worker["models"] = None
-    assert cluster.check(60, **{failure: False} if failure.startswith("has") else {}) == [SEVERAL]
+    assert cluster.check(60, **{failure: False} if failure.startswith("has") else {}) == [MISSING]
 
 
 def test_without_the_leaders_list_a_new_model_is_unknown_and_the_queue_is_still_checked(cluster):
@@ -148,46 +239,12 @@ def test_models_are_compared_without_the_queue(cluster):
     assert cluster.check(has_queue=False) == [MISSING]
 
 
-def test_the_command_queues_a_copy_under_a_new_name_which_resolves_the_finding(cluster, tmp_path):
-    cluster.write_model(HOUR)
-    cluster.check()
-    folder = tmp_path / "Ring Rift/ai-service"
-    (folder / "app/coordination").mkdir(parents=True)
-    (folder / "app/coordination/evaluation_queue.py").write_text(
-        "import types\nget_evaluation_queue = lambda: types.SimpleNamespace(add_request=lambda *words: words)\n"
-    )
-    (folder / "venv/bin").mkdir(parents=True)
-    (folder / "venv/bin/python3").symlink_to(sys.executable)
-    (tmp_path / "rsync").write_text("#!/bin/sh\nprintf '%s\\n' \"$@\"\n")
-    (tmp_path / "rsync").chmod(0o755)
-    environment = {"HOME": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
-    command = ["bash", "-c", cluster.findings[0]["first"]]
-    *options, source, copy, queued = subprocess.check_output(command, env=environment, text=True).splitlines()
-    assert {"-t", "--ignore-existing"} <= set(options)
-    assert source.endswith(f":/r/models/{MODEL}")
-    assert copy.startswith("models/recovered_hex8_2p_")
-    assert queued == f"queued: {(copy, 'hex8', 2)}"
-    cluster.models[os.path.basename(copy)] = cluster.worker["models"][0]["modified"]
-    assert cluster.check(60) == []
-
-
-def test_a_managed_leader_gets_the_command_through_ansible(cluster):
-    cluster.mac_follows(VOTERS[0]).follow(VOTERS[0])
-    cluster.leader = VOTERS[0]
-    cluster[VOTERS[0]]["orchestrator"]["folder"] = "/srv/ai-service"
-    cluster.write_model(HOUR)
-    cluster.check()
-    *words, script = shlex.split(cluster.findings[0]["first"])
-    assert words == ["ansible", VOTERS[0], "-b", "-m", "shell", "-a"]
-    assert script.startswith("cd /srv/ai-service && rsync ")
-
-
 def test_the_remembered_deliveries_of_an_earlier_release_are_ignored(cluster):
     stored = {"deliveries": {WORKER: {"received": None, "missing": [cluster.now - 9]}}, "trained_at": 5.0}
     assert _activity.parse(stored) == {**_activity.empty(), "trained_at": 5.0}
 
 
-@pytest.mark.parametrize("cause", ["NO_WORK.no_games", "WORK_STUCK.no_results"])
+@pytest.mark.parametrize("cause", ["NO_WORK.no_games", "NO_WORK.models_missing", "WORK_STUCK.no_results"])
 def test_a_retired_cause_stays_valid_in_a_mute(cause):
     mutes = [{"code": cause, "until": "2027-01-01", "reason": "known"}]
     assert cause in set(_catalogue.RETIRED_CAUSES) - set(_catalogue.CAUSES)

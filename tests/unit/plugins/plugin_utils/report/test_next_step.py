@@ -123,9 +123,10 @@ def step_with(causes, out=(), changes=None, reached=None, **run):
     return _next_step.next_step(report)
 
 
-def test_a_repair_does_not_wait_for_self_play_and_says_what_that_costs():
-    step = step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, selfplay=[WORKER, OTHER])
-    assert step.command == f"{PLAYBOOK}stabilize {KEEP}"
+@pytest.mark.parametrize(("run", "option"), [({}, ""), ({"stored_busy": "wait"}, f" {KEEP}")])
+def test_a_repair_does_not_wait_for_self_play_and_says_what_that_costs(run, option):
+    step = step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, selfplay=[WORKER, OTHER], **run)
+    assert step.command == f"{PLAYBOOK}stabilize{option}"
     assert step.why.endswith(f"gives up the self-play games in progress on {WORKER}")
 
 
@@ -133,7 +134,7 @@ def test_replacing_a_supervisor_does_not_wait_for_self_play():
     watchdog = any_finding("RIVAL_MANAGER.watchdog", WORKER, repair=None, repairable=False)
     report = _report.build(cases.diagnosis(8, findings=[watchdog]), None, {}, {**cases.RUN, "selfplay": [WORKER]})
     step = _next_step.next_step(report)
-    assert step.command == f"{PLAYBOOK}stabilize -l {WORKER} -e orchestrator_disable_rivals=true {KEEP}"
+    assert step.command == f"{PLAYBOOK}stabilize -l {WORKER} -e orchestrator_disable_rivals=true"
 
 
 @pytest.mark.parametrize("run", [{"selfplay": [OTHER]}, {"selfplay": [WORKER], "stored_busy": "restart"}])
@@ -156,7 +157,13 @@ def test_the_preview_of_an_update_leads_to_the_update(reached):
 
 
 def test_a_saved_plan_is_not_followed_with_another_policy_for_jobs():
-    run = {"check_mode": True, "options": [UPDATE], "plan": "a b/plan.json", "selfplay": [WORKER]}
+    run = {
+        "check_mode": True,
+        "options": [UPDATE],
+        "plan": "a b/plan.json",
+        "selfplay": [WORKER],
+        "stored_busy": "wait",
+    }
     step = step_with({"CONFIG_DRIFT": WORKER}, changes={WORKER: ["restarted the orchestrator"]}, **run)
     assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} {KEEP}"
 

@@ -314,7 +314,7 @@ OF_THE_CLUSTER = {
     ),
     "what becomes of jobs": (
         lambda look: look.settings.update(p2p_busy="restart"),
-        "setting p2p_busy was wait, is restart",
+        "setting p2p_busy was keep_trainings, is restart",
     ),
     "unreachable": (gone, f"{WELL} reachable was yes, is no"),
     "invalid answer": (invalid, f"{WELL} reachable was yes, is yes (with an invalid response)"),

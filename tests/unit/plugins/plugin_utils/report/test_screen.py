@@ -24,7 +24,7 @@ from hypothesis import strategies as st
 NODES = cases.names(22)
 A, B, C = NODES[6], NODES[12], NODES[7]
 
-UNDO = f"ansible-playbook ringrift.p2p.rollback -e p2p_run={cases.RUN['id']} -e p2p_busy=keep_trainings"
+UNDO = f"ansible-playbook ringrift.p2p.rollback -e p2p_run={cases.RUN['id']}"
 
 
 def report(findings=(), out=(), size=22, **run):

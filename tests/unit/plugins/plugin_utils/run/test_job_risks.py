@@ -51,7 +51,7 @@ def test_a_planned_restart_is_delayed_by_a_result(cluster, policy, kind, holder)
     assert kinds(plan["later"]) == {WORKER: [kind]}
     assert plan["later"][WORKER][0]["seconds"] == HOUR
     assert (plan["at_risk"], plan["training_risk"], plan["nodes"][WORKER]["urgent"]) == ({}, "none", False)
-    assert plan["job_wait"] == (0 if policy == "leave" else 600)
+    assert plan["job_wait"] == (0 if policy == "leave" else 360)
 
 
 def test_a_users_job_delays_nothing(cluster):

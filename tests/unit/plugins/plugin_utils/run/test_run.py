@@ -726,8 +726,8 @@ def test_a_run_waits_for_jobs_only_once():
     back = {name: acts.restarted() for name in "abcw"}
     first = wave(judgement, now=0.0)
     second = wave(judgement, first, back, now=100.0)
-    third = wave(judgement, second, back, now=500.0)
-    assert [item["busy_wait"] for item in (first, second, third)] == [600.0, 600.0, 200.0]
+    third = wave(judgement, second, back, now=260.0)
+    assert [item["busy_wait"] for item in (first, second, third)] == [360.0, 360.0, 200.0]
     assert wave(judgement, third, back, now=900.0)["busy_wait"] == 0.0
 
 

@@ -68,7 +68,7 @@ def test_a_value_on_the_command_line_may_contain_spaces(given, whole, monkeypatc
 
 def test_missing_settings_get_their_defaults():
     found = settings({"a": {"my_own": 1}}, p2p_window="3m", p2p_gone="a b")
-    assert (found["p2p_window"], found["p2p_gone"], found["p2p_busy"]) == (180.0, ["a", "b"], "wait")
+    assert (found["p2p_window"], found["p2p_gone"], found["p2p_busy"]) == (180.0, ["a", "b"], "keep_trainings")
 
 
 @pytest.fixture

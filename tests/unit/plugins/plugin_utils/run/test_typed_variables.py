@@ -94,14 +94,14 @@ def test_a_word_after_the_limit_that_matches_nothing(limit, for_stabilize, for_t
 @pytest.mark.parametrize(
     ("chosen", "can_wait_outside", "expected"),
     [
-        ({}, True, ("keep_trainings", 0, None)),
-        ({"p2p_busy": "restart"}, True, ("restart", 0, None)),
-        ({"p2p_busy": "wait"}, True, ("wait", 0, 600)),
-        ({"p2p_busy_wait": 7200}, True, ("keep_trainings", 0, 7200)),
+        ({}, True, ("keep_trainings", 360, None)),
+        ({"p2p_busy": "restart", "p2p_busy_wait": 7200}, True, ("restart", 7200, None)),
+        ({"p2p_busy": "wait", "p2p_busy_wait": 0}, True, ("wait", 0, None)),
+        ({"p2p_busy_wait": 7200}, True, ("keep_trainings", 360, 7200)),
         ({"p2p_busy_wait": 7200}, False, ("keep_trainings", 7200, None)),
     ],
 )
-def test_a_task_only_waits_if_the_operator_asks_for_it(chosen, can_wait_outside, expected):
+def test_a_task_waits_for_at_most_six_minutes_with_its_leases(chosen, can_wait_outside, expected):
     settings = {**_role_options.default_settings(), **chosen}
-    settings = _task_settings.with_task(settings, "update", chosen, can_wait_outside)
+    settings = _task_settings.with_task(settings, "update", can_wait_outside)
     assert (settings["p2p_busy"], settings["p2p_busy_wait"], settings.get("long_wait")) == expected

@@ -1,0 +1,94 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Copy missing models to the leader's machine. Documented in the module of the same name."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+
+from ansible import constants as C
+from ansible.plugins.action import ActionBase
+
+from ..module_utils._node.changes import with_kinds
+from ..module_utils._node.model_copy import DISK_LIMIT
+from ..plugin_utils._base._module_action import ActionResult, Variables
+from ..plugin_utils._base._task_results import ModelCopy
+from ..plugin_utils._base._template_safety import as_data
+from ..plugin_utils._report._run_types import ModelFetch
+from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.execute import _model_copies, _model_transfer
+from ..plugin_utils._run.execute._model_transfer import CONTROLLER, Machine, TransferFailed
+from ..plugin_utils._run.execute._node_action import module_caller
+from ..plugin_utils._run.inputs import _local_mac, _task_context
+
+# A controller that only passes models on may fill its disk up to this percentage.
+STAGING_DISK_LIMIT = 98.0
+
+
+class ActionModule(ActionBase):
+    """Copies each model by itself, so that one failure does not cost the others."""
+
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
+        super().run(tmp, task_vars)
+        steps = {"download": self._download, "upload": self._upload}
+        _validation, arguments = self.validate_argument_spec({"step": {"choices": list(steps), "required": True}})
+        variables = task_vars or {}
+        state, node = RunState.load(variables), _model_transfer.node(module_caller(self, variables))
+        copies, staged = steps[arguments["step"]](state, node, variables["inventory_hostname"])
+        done = _model_copies.changes(copies)
+        result = {"changed": bool(done), "done": done, "done_on": state.model_fetch["leader"]}
+        return t.cast(ActionResult, as_data({**with_kinds(result), "copies": copies, "staged": staged}))
+
+    def _download(self, state: RunState, node: Machine, name: str) -> tuple[list[ModelCopy], list[ModelCopy]]:
+        """Return the outcome for each model of a node, and the models that now wait on the controller."""
+        fetch = state.model_fetch
+        # A preview makes no file that the upload could read, so it predicts that step too.
+        is_staged = bool(fetch["folder"]) and not self._task.check_mode
+        folder, error = C.DEFAULT_LOCAL_TMP if is_staged else f"{fetch['folder']}/models", fetch["obstacle"]
+        try:
+            folder = folder if fetch["folder"] or error else f"{_own_folder(fetch)}/models"
+        except (_local_mac.Elsewhere, OSError) as exc:
+            error = f"only a run on {fetch['leader']} can write to that machine: {exc}"
+        copies = []
+        for path, modified in fetch["models"][name].items():
+            copy = os.path.join(folder, _model_copies.copy_name(name, path, modified))
+            item = ModelCopy(node=name, path=path, modified=modified, copy=copy, error=error)
+            if not (error or (fetch["folder"] and self._task.check_mode)):
+                item = self._copied(item, node, path, CONTROLLER, STAGING_DISK_LIMIT if is_staged else DISK_LIMIT)
+            copies.append(item)
+        staged = [item for item in copies if is_staged and not item["error"]]
+        return [item for item in copies if item not in staged], staged
+
+    def _upload(self, state: RunState, leader: Machine, _name: str) -> tuple[list[ModelCopy], list[ModelCopy]]:
+        """Return the outcome for each model that waits on the controller."""
+        fetch, copies = state.model_fetch, []
+        for name in fetch["models"]:
+            for item in state.node(name).model_download.get("staged", ()):
+                copy = f"{fetch['folder']}/models/{os.path.basename(item['copy'])}"
+                copies.append(self._copied({**item, "copy": copy}, CONTROLLER, item["copy"], leader, DISK_LIMIT))
+                with contextlib.suppress(OSError):
+                    os.unlink(item["copy"])
+        return copies, []
+
+    def _copied(self, item: ModelCopy, source: Machine, path: str, target: Machine, disk_limit: float) -> ModelCopy:
+        """Copy the file at `path`, and return the item with any error."""
+        # The console shows a line that begins like this as its progress.
+        _task_context.display.display(f"  [{item['node']}] copying {os.path.basename(item['path'])}")
+        try:
+            _model_transfer.copy(
+                source, path, item["modified"], target, item["copy"], disk_limit, self._task.check_mode
+            )
+        except TransferFailed as exc:
+            return {**item, "error": str(exc)}
+        return item
+
+
+def _own_folder(fetch: ModelFetch) -> str:
+    """Return the folder of the leader's orchestrator, if that runs on this machine. Raises Elsewhere and OSError."""
+    agent = _local_mac.agent_of(fetch["leader"])
+    if _local_mac.request(agent, fetch["port"], "/health") is None:
+        raise _local_mac.Elsewhere("its orchestrator does not respond on this machine")
+    return agent.service_folder

@@ -1,0 +1,187 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads from the log of RingRift's orchestrator which items it has claimed, and what has become of them."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import stat
+import time
+import typing as t
+
+from .._node import procfs
+
+# A training or a gauntlet takes up to four hours. Older lines are ignored, in case an end was not logged.
+MAX_AGE = 5 * 3600.0
+MAX_TRAININGS = 20
+# The orchestrator rotates its own log at 10 MB.
+MAX_LOG_BYTES, ROTATED_LOGS = 16 * 1024 * 1024, 5
+_OWN_LOG = re.compile(r".*/p2p_orchestrator[^/]*\.log( \(deleted\))?")
+_TIMESTAMP = re.compile(r"(\d{4})-(\d\d)-(\d\d)[ T](\d\d):(\d\d):(\d\d)")
+
+_LOOP_START = "Worker pull loop starting"
+_CLAIM = re.compile(r"\[WorkerPull\] (?:Claimed work|Processing batch item) \S+: (\w+)")
+_TRAINING_START = "Executing training work"
+_GAUNTLET_START = re.compile(r"Executing gauntlet work \S+: (.+) \(")
+# The gauntlet's own thread logs this, so it also appears after a round has timed out.
+_GAUNTLET_SUMMARY = re.compile(r"GAUNTLET SUMMARY: (.+)")
+# These are about the current item.
+_GAUNTLET_ENDS = ("Gauntlet completed: ", "Gauntlet execution error", "Gauntlet modules not available")
+_ITEM_ENDS = ("Training completed successfully", "Training failed: ", "Training subprocess ")
+# The worker stops waiting for its item. A training goes on, but nobody reports it.
+TIMEOUT = re.compile(r"\[worker_pull\] _run_once\(\) timed out after (\d{1,9}(?:\.\d+)?)s")
+# Searching a large log for these is much faster than matching each line.
+_MARKERS = (_LOOP_START, "[WorkerPull] ", "Executing ", "GAUNTLET SUMMARY", "Gauntlet ", "Training ", "[worker_pull] ")
+
+
+class Claim(t.NamedTuple):
+    """The item that the orchestrator has claimed last."""
+
+    work_type: str
+    claimed_at: float
+    # The time of the last line about it.
+    logged_at: float
+    stage: t.Literal["preparing", "running", "ended", "abandoned"] = "preparing"
+
+
+class LoggedTraining(t.TypedDict):
+    """A training that the worker has claimed."""
+
+    claimed_at: float
+    # When the worker stopped waiting for it, and the time limit that it then named. Both are None otherwise.
+    abandoned_at: float | None
+    time_limit: float | None
+
+
+class LoggedWork(t.NamedTuple):
+    """What the log shows of one orchestrator's work."""
+
+    claim: Claim | None
+    # The model and the start of each gauntlet that has not ended.
+    gauntlets: list[tuple[str, float]]
+    trainings: list[LoggedTraining]
+
+
+def parse(lines: t.Iterable[tuple[float, str]]) -> LoggedWork:
+    """Return the state of the work after these log lines, each of which comes with its time. Pure."""
+    claim: Claim | None = None
+    gauntlets: list[tuple[str, float]] = []
+    trainings: list[LoggedTraining] = []
+    current = None
+    for logged_at, line in lines:
+        if _LOOP_START in line:
+            # `/admin/restart` starts the orchestrator again in the same process.
+            claim, gauntlets = None, []
+        elif claimed := _CLAIM.search(line):
+            claim = Claim(claimed[1], logged_at, logged_at)
+            if claim.work_type == "training":
+                trainings.append({"claimed_at": logged_at, "abandoned_at": None, "time_limit": None})
+        elif started := _GAUNTLET_START.search(line):
+            current = (_model_name(started[1]), logged_at)
+            gauntlets.append(current)
+        elif summary := _GAUNTLET_SUMMARY.search(line):
+            # Of several with the same model, the newest may be the current one, whose next line must end no other.
+            ended = next((gauntlet for gauntlet in reversed(gauntlets) if gauntlet[0] == summary[1].strip()), None)
+            gauntlets = [gauntlet for gauntlet in gauntlets if gauntlet is not ended]
+        elif any(text in line for text in _GAUNTLET_ENDS):
+            gauntlets = [gauntlet for gauntlet in gauntlets if gauntlet is not current]
+            claim = claim and claim._replace(logged_at=logged_at, stage="ended")
+        elif claim and _TRAINING_START in line:
+            claim = claim._replace(logged_at=logged_at, stage="running")
+        elif claim and any(text in line for text in _ITEM_ENDS):
+            claim = claim._replace(logged_at=logged_at, stage="ended")
+        elif claim and (timeout := TIMEOUT.search(line)):
+            if claim.work_type == "training" and _is_in_round(claim, logged_at, float(timeout[1])):
+                trainings[-1].update({"abandoned_at": logged_at, "time_limit": float(timeout[1])})
+            claim = claim._replace(logged_at=logged_at, stage="abandoned")
+    return LoggedWork(claim, gauntlets, trainings[-MAX_TRAININGS:])
+
+
+def _is_in_round(claim: Claim, timed_out_at: float, time_limit: float) -> bool:
+    """Return whether a timeout has hit this claim. The failure of a preparation has no line that ends the claim."""
+    return claim.stage == "running" or (
+        claim.stage != "abandoned" and timed_out_at - claim.claimed_at <= time_limit + 1
+    )
+
+
+def _model_name(path: str) -> str:
+    return os.path.splitext(os.path.basename(path))[0]
+
+
+def read(pid: int, proc_root: str = "/proc") -> list[tuple[float, str]]:
+    """Return the recent lines about work in the orchestrator's own log and its rotated copies, oldest first."""
+    since = time.time() - MAX_AGE
+    lines: list[str] = []
+    for path, flags in _log_files(pid, proc_root):
+        older = _marked_lines(path, flags, since)
+        if older is None:
+            break
+        lines = older + lines
+    with _time_zone(procfs.environment(pid, proc_root).get("TZ")):
+        timed = [(_time_of(line), line) for line in dict.fromkeys(lines)]
+    return [(logged_at, line) for logged_at, line in timed if logged_at >= since]
+
+
+def _log_files(pid: int, proc_root: str) -> t.Iterator[tuple[str, int]]:
+    """Yield the paths at which the log and its older parts would be, newest first, with the flags to open them."""
+    folder, numbers = f"{proc_root}/{pid}/fd", []
+    with contextlib.suppress(OSError):
+        numbers = os.listdir(folder)
+    for number in numbers:
+        log = procfs.descriptor_target(pid, int(number), proc_root) or ""
+        if _OWN_LOG.fullmatch(log):
+            # The descriptor also leads to a log that has been deleted.
+            yield f"{folder}/{number}", 0
+            yield from ((f"{log}.{copy}", os.O_NOFOLLOW) for copy in range(1, ROTATED_LOGS + 1))
+            return
+
+
+def _marked_lines(path: str, flags: int, since: float) -> list[str] | None:
+    """Return the lines with one of the markers, or None if this is no file that has been written since then."""
+    try:
+        with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | flags), "rb") as log:
+            status = os.fstat(log.fileno())
+            if not stat.S_ISREG(status.st_mode) or status.st_mtime < since:
+                return None
+            log.seek(max(0, status.st_size - MAX_LOG_BYTES))
+            content = log.read(MAX_LOG_BYTES)
+    except OSError:
+        return None
+    starts = set()
+    for marker in map(str.encode, _MARKERS):
+        position = content.find(marker)
+        while position >= 0:
+            starts.add(content.rfind(b"\n", 0, position) + 1)
+            position = content.find(marker, position + 1)
+    return [content[start : start + 500].partition(b"\n")[0].decode("utf-8", "replace") for start in sorted(starts)]
+
+
+def _time_of(line: str) -> float:
+    """Return the time at the beginning of a line, or 0 if it has none, such as a line of a job's quoted output."""
+    match = _TIMESTAMP.match(line)
+    with contextlib.suppress(OverflowError, ValueError):
+        if match:
+            year, month, day, hour, minute, second = map(int, match.groups())
+            return time.mktime((year, month, day, hour, minute, second, 0, 0, -1))
+    return 0.0
+
+
+@contextlib.contextmanager
+def _time_zone(zone: str | None) -> t.Iterator[None]:
+    """Use the orchestrator's time zone for a while. It logs local times, and may have a `TZ` that SSH lacks."""
+
+    def use(name: str | None) -> None:
+        if name != os.environ.get("TZ"):
+            os.environ.pop("TZ", None)
+            os.environ.update({} if name is None else {"TZ": name})
+            time.tzset()
+
+    previous = os.environ.get("TZ")
+    use(zone)
+    try:
+        yield
+    finally:
+        use(previous)

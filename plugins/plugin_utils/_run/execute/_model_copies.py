@@ -1,0 +1,74 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Name the copies of missing models, and describe what a run has copied. Pure."""
+
+from __future__ import annotations
+
+import datetime
+import os
+import re
+import shlex
+import typing as t
+
+from ....module_utils._node.changes import Change
+from ....module_utils._node.model_files import CANDIDATE, COPY_PREFIX
+from ..._base import _changes
+from ..._base._task_results import FetchResult, ModelCopy
+from .._state import RunState
+
+
+def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
+    """Return the models that the newest check has found missing, and the node to which they are uploaded."""
+    final = state.final_plan
+    fetch = (final if final and "before" in final else state.plan).get("model_fetch")
+    if not fetch or refusal or state.stopped or state.only_restarts_macs:
+        return {}
+    return {"fetch": fetch, "upload_to": fetch["leader"]} if fetch["folder"] else {"fetch": fetch}
+
+
+def copy_name(node: str, path: str, modified: float) -> str:
+    """Return the file name of a copy. It differs for each training, and RingRift's promotion ignores it."""
+    variant = os.path.basename(path).removeprefix("candidate_").removesuffix(".pth")
+    date = datetime.datetime.fromtimestamp(modified, datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ")
+    return f"{COPY_PREFIX}{variant}_{date}_{re.sub(r'[^A-Za-z0-9.-]', '-', node)}.pth"
+
+
+def changes(copies: t.Iterable[ModelCopy]) -> list[Change]:
+    """Return a sentence for each copy that has been made."""
+    return [
+        Change(f"copied {os.path.basename(item['path'])} from {item['node']} to {item['copy']}", "model_copied")
+        for item in copies
+        if not item["error"]
+    ]
+
+
+def _tasks(state: RunState) -> list[FetchResult]:
+    return [*(state.node(name).model_download for name in state.model_fetch.get("models", ())), state.model_upload]
+
+
+def problems(state: RunState) -> list[str]:
+    """Return why models have not been copied."""
+    messages = []
+    for result in _tasks(state):
+        if result.get("failed") or result.get("unreachable"):
+            messages.append(f"the missing models could not be copied: {_changes.failure_reason(result)}")
+        for item in result.get("copies", ()):
+            if item["error"]:
+                messages.append(f"{item['node']}: {item['path']} could not be copied: {item['error']}")
+    return messages
+
+
+def notes(state: RunState) -> list[str]:
+    """Return what the operator can do with the copies."""
+    commands = []
+    for item in (item for result in _tasks(state) for item in result.get("copies", ())):
+        match = CANDIDATE.fullmatch(os.path.basename(item["path"]))
+        if match and not item["error"] and not state.is_check_mode:
+            model = shlex.quote(f"models/{os.path.basename(item['copy'])}")
+            options = f"--model {model} --board-type {match['board']} --num-players {match['players']} --yes"
+            commands.append(f"python scripts/quick_gauntlet.py {options}")
+    if not commands:
+        return []
+    where = f"in `ai-service` on {state.model_fetch['leader']}"
+    return [f"RingRift neither rates nor promotes a copied model. To play one, run its command {where}:", *commands]

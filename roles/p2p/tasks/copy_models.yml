@@ -1,0 +1,39 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Check whether runs are paused
+  ansible.builtin.include_tasks: paused.yml
+  run_once: true
+
+# One node at a time, so that each copy is counted in the next one's check of the disk.
+- name: Download the missing models
+  ringrift.p2p.fetch_models:
+    step: download
+  become: true
+  throttle: 1
+  ignore_unreachable: true
+  ignore_errors: true  # the report has the reason
+  register: __p2p_models_downloaded
+  when:
+    - p2p_stopped is not defined
+    - inventory_hostname in __p2p_model_turn.fetch.models
+
+- name: Upload them to a managed leader
+  ringrift.p2p.fetch_models:
+    step: upload
+  delegate_to: "{{ __p2p_model_turn.upload_to | default(inventory_hostname) }}"
+  become: true
+  run_once: true
+  ignore_unreachable: true
+  ignore_errors: true  # the report has the reason
+  register: __p2p_models_uploaded
+  when:
+    - p2p_stopped is not defined
+    - __p2p_model_turn.upload_to is defined
+
+- name: Observe all nodes again
+  ansible.builtin.include_tasks: last_look.yml
+  when:
+    - p2p_stopped is not defined
+    - not ansible_check_mode
