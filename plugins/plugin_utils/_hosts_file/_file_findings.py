@@ -12,7 +12,7 @@ import re
 import typing as t
 
 from ...module_utils._node import address as addresses
-from .._base import _name_matching, _providers
+from .._base import _providers
 from .._base._host import Host
 from .._findings import _findings
 from .._findings._catalogue import Cause
@@ -57,7 +57,7 @@ def misspelling_findings(corrections: t.Iterable[Correction], source: str) -> li
     """Return a finding for each misspelt name, key or value."""
     findings = []
     for correction in corrections:
-        before, after = _name_matching.quote_name(correction["before"]), _values.format_value(correction["after"])
+        before, after = ascii(correction["before"]), _values.format_value(correction["after"])
         line, path = correction["line"], correction["path"]
         findings.append(_finding(source, "FILE_MISSPELT.corrected", None, line, path, f"{before} should be {after}"))
     return findings

@@ -18,7 +18,7 @@ import typing as t
 from ...module_utils._node import address as addresses
 from .._base import _booleans, _providers
 from .._base._host import HostRole
-from .._base._name_matching import HOST_NAMES, KEY_NAMES, WORD_NAMES, NameMatcher, quote_name
+from .._base._name_matching import NameMatcher
 from . import _hosts_edit, _values, _yaml_tree
 from ._yaml_tree import ValidationError, YamlNode
 
@@ -32,6 +32,7 @@ OTHER_ENTRY_KEYS = (
 )
 TOP_KEYS = ("hosts", "p2p_voters", "preferred_leader", "coordinator_nodes", "raft_members", "elo_sync", "protocols")
 OTHER_TOP_KEYS = ("sync_routing", "auto_sync", "disk_management", "consolidation", "provider_timeouts")
+TOP_KEY_HINTS = {"voters": "p2p_voters", "leader": "preferred_leader", "coordinator": "coordinator_nodes"}
 STATUSES = ("ready", *_values.EXCLUDING_STATUS, *_values.GONE_STATUS)
 # Statuses that RingRift does not know. It treats such a host as part of the cluster.
 STATUS_HINTS = {
@@ -48,6 +49,8 @@ OTHER_ROLES = tuple(
 # Keys of other tools, with the key that may be intended. Those in `_OPPOSITES` mean its opposite.
 _OPPOSITES = dict.fromkeys("disabled p2p_disabled exclude excluded skip ignore ignored".split(), "p2p_enabled")
 ENTRY_KEY_HINTS = {
+    # People leave out the first or the last word of a key.
+    **{part: key for key in ENTRY_KEYS for part in (key.partition("_")[2], key.rpartition("_")[0]) if len(part) > 4},
     **_OPPOSITES,
     "state": "status",
     "behind_nat": "nat_blocked",
@@ -111,20 +114,14 @@ def _make_readable(text: str) -> tuple[str, list[Correction]]:
 
     Otherwise, the orchestrator rejects the whole file, and the node knows no voters.
     """
-    tabs = _yaml_tree.rejected_tabs(text)
-    lines = dict.fromkeys(text.count("\n", 0, position) + 1 for position in tabs)
-    corrections = [Correction(path="blanks", line=line, before="a tab", after="a space") for line in lines]
-    text = _hosts_edit.apply_splices(text, [(position, position + 1, " ") for position in tabs])
-    splices = []
+    corrections, splices = [], []
     for path, node in _yaml_tree.load(text).misread:
         if text[node.start] == "&":
             problem = f"RingRift's software can't read {node.text!r} without quotes"
             raise _yaml_tree.YamlError([ValidationError(path, node.line, node.column, problem)])
         splices.append((node.start, node.end, _hosts_edit.render(node.text, "'")))
         corrections.append(Correction(path=path, line=node.line, before=node.text, after="the same in quotes"))
-    text = _hosts_edit.apply_splices(text, splices)
-    _yaml_tree.check_readable(text)
-    return text, corrections
+    return _hosts_edit.apply_splices(text, splices), corrections
 
 
 def correct_file(content: bytes) -> tuple[bytes, list[Correction]]:
@@ -154,7 +151,7 @@ class _SpellingCheck:
         self.private_keys: dict[str, tuple[YamlNode, str]] = {}
         # A run would remove a voter that has no entry from the active voter list.
         self.voters = {item.text for key, value in _pairs(root) if key.text == "p2p_voters" for item in value.items}
-        keys = NameMatcher((*TOP_KEYS, *OTHER_TOP_KEYS), TOP_KEYS, KEY_NAMES._replace(min_part_length=6))
+        keys = NameMatcher((*TOP_KEYS, *OTHER_TOP_KEYS), TOP_KEYS, TOP_KEY_HINTS)
         top = self._check_keys(root, "", keys, _effect_at_top)
         entries = _pairs(top.get("hosts"))
         hosts = self._host_names(entries)
@@ -170,7 +167,7 @@ class _SpellingCheck:
             for key, value in entry.pairs
             if _values.KINDS.get(key.text) in (_values.HOST, _values.SSH_TARGET) and value.text
         }
-        return NameMatcher([key.text for key, _entry in entries], kind=HOST_NAMES, hints=names)
+        return NameMatcher([key.text for key, _entry in entries], in_text=True, hints=names)
 
     def _check_top_level(self, top: t.Mapping[str, YamlNode], hosts: NameMatcher) -> None:
         """Check the host names outside the entries."""
@@ -188,12 +185,11 @@ class _SpellingCheck:
                 self._check_name(value, "elo_sync.coordinator", hosts)
 
     def _check_entries(self, entries: t.Sequence[tuple[YamlNode, YamlNode]], hosts: NameMatcher) -> None:
-        keys = NameMatcher((*ENTRY_KEYS, *OTHER_ENTRY_KEYS), ENTRY_KEYS, KEY_NAMES, hints=ENTRY_KEY_HINTS)
+        keys = NameMatcher((*ENTRY_KEYS, *OTHER_ENTRY_KEYS), ENTRY_KEYS, hints=ENTRY_KEY_HINTS)
         providers = NameMatcher(_providers.PROVIDERS)
         matchers = {
-            # YAML reads `off` as a boolean, which no release has accepted.
-            "status": NameMatcher(STATUSES, kind=WORD_NAMES, aliases={"off": "offline"}, hints=STATUS_HINTS),
-            "role": NameMatcher((*ROLES, *OTHER_ROLES), ROLES, WORD_NAMES),
+            "status": NameMatcher(STATUSES, aliases={"off": "offline"}, hints=STATUS_HINTS, in_text=True),
+            "role": NameMatcher((*ROLES, *OTHER_ROLES), ROLES, in_text=True),
             **dict.fromkeys((*_values.RELAY_KEYS, "ssh_proxy"), hosts),
         }
 
@@ -300,7 +296,7 @@ class _SpellingCheck:
 
 
 def _unknown_name_message(written: str, suggestions: t.Sequence[str]) -> str:
-    return f"{quote_name(written)} is unknown. Did you mean {' or '.join(suggestions)}?"
+    return f"{written!a} is unknown. Did you mean {' or '.join(suggestions)}?"
 
 
 def _effect_at_top(key: str, _written: str, value: YamlNode) -> bool | None:

@@ -22,6 +22,7 @@ _LIKE_SPACE = re.compile("[ \t]*[\u00a0\u2000-\u200b\u202f\u3000\ufeff]")
 _END_OF_LINE = re.compile(r"\s*(\s#.*)?$")
 # The pattern of each mistake, and its message. The first match is used.
 _COMMON_MISTAKES = (
+    (re.compile(r"[^#]*(\t)"), "a tab is only allowed in quotes and comments; replace each other one by a space"),
     (
         re.compile(r".*(&(?:nbsp|quot|amp|lt|gt);|<br ?/?>)"),
         "{} comes from a web page; copy the text without formatting",

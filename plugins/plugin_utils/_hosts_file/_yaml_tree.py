@@ -17,14 +17,10 @@ import re
 import typing as t
 
 import yaml
-from yaml.events import AliasEvent, CollectionEndEvent, DocumentStartEvent, MappingStartEvent, NodeEvent, ScalarEvent
-from yaml.nodes import ScalarNode
 
 from . import _yaml_mistakes
 
-Loader: type[yaml.SafeLoader] = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-
-# This is deeper than any hand-written file, but not so deep that the parser overflows its stack.
+# This is deeper than any hand-written file, but not so deep that a later step overflows its stack.
 MAX_DEPTH = 64
 # With all aliases expanded, a file may have this many values for each one in its text.
 MAX_ALIAS_FACTOR = 100
@@ -33,7 +29,8 @@ Scalar = t.Union[str, int, float, bool, None]
 Tag = t.Literal["str", "null", "bool", "int", "float", "timestamp", "merge", "value", "map", "seq"]
 
 _TAG = "tag:yaml.org,2002:"
-_FORBIDDEN = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+_TAGS = {"mapping": {"map"}, "sequence": {"seq"}, "scalar": set(t.get_args(Tag)) - {"map", "seq"}}
+_TOO_DEEP = f"nested deeper than {MAX_DEPTH} levels"
 _IN_BRACKETS = ("while parsing a flow mapping", "while parsing a flow sequence")
 LINE_BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 _BLANKS = " \t\r\n\x85\u2028\u2029"
@@ -115,10 +112,6 @@ def check_size(content: bytes) -> None:
 
 def decode(content: bytes) -> tuple[str, bool]:
     """Return the text without its byte order mark, and whether it had one. Raises YamlError if it is not UTF-8."""
-    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        raise YamlError(
-            [ValidationError("", 1, 1, "the file is UTF-16, which the cluster's software can't read; save it as UTF-8")]
-        )
     try:
         return content.decode("utf-8-sig"), content.startswith(codecs.BOM_UTF8)
     except UnicodeDecodeError as exc:
@@ -133,7 +126,8 @@ def check_syntax(content: bytes) -> None:
     """Raise YamlError if the content is invalid YAML or a single string. Any tags and values are accepted."""
     text = decode(content)[0]
     try:
-        nodes = [event for event in yaml.parse(text, Loader=Loader) if isinstance(event, NodeEvent)]
+        events = yaml.parse(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+        nodes = [event for event in events if isinstance(event, yaml.NodeEvent)]
     except yaml.YAMLError as exc:
         raise YamlError([syntax_error(text, exc)]) from exc
     first: t.Any = nodes[0] if nodes else None
@@ -150,74 +144,32 @@ def syntax_error(text: str, exc: yaml.YAMLError) -> ValidationError:
         mark, context = exc.problem_mark or exc.context_mark, exc.context_mark
         line, column = (mark.line + 1, mark.column + 1) if mark else (1, 1)
         bracket_line = context.line + 1 if context and exc.context in _IN_BRACKETS else None
-        cause = _yaml_mistakes.find(LINE_BREAK.split(text), line, bracket_line)
-        if cause:
+        is_syntax = not isinstance(exc, yaml.composer.ComposerError)
+        if is_syntax and (cause := _yaml_mistakes.find(LINE_BREAK.split(text), line, bracket_line)):
             return ValidationError("", cause[0], 1, f"not valid YAML: {cause[1]}")
         problem = exc.problem or exc.context or "it can't be read"
         about = f" ({exc.context})" if exc.context and exc.problem else ""
         return ValidationError("", line, column, f"not valid YAML: {problem}{about}")
-    forbidden = _FORBIDDEN.search(text)
-    if forbidden:
-        before = LINE_BREAK.split(text[: forbidden.start()])
-        return ValidationError(
-            "",
-            len(before),
-            len(before[-1]) + 1,
-            f"the control character U+{ord(forbidden.group()):04X} is not allowed in YAML; remove it",
-        )
+    if isinstance(exc, yaml.reader.ReaderError):
+        character = chr(exc.character)
+        before = LINE_BREAK.split(text.partition(character)[0])
+        message = f"the control character U+{ord(character):04X} is not allowed in YAML; remove it"
+        return ValidationError("", len(before), len(before[-1]) + 1, message)
     return ValidationError("", 1, 1, f"not valid YAML: {exc}")
 
 
-# The type stubs don't know all of its methods.
-_CONSTRUCTOR: t.Any = yaml.SafeLoader("")
+class _Alias(yaml.Node):
+    """The place of an alias. Its `value` is the node of its anchor."""
 
 
-def _scalar_value(tag: Tag, text: str) -> Scalar:
-    """Convert a text with one of YAML's standard tags. Raises ValueError or LookupError if it does not fit the tag."""
-    if tag in ("str", "timestamp", "merge", "value"):
-        return text
-    if tag not in ("null", "bool", "int", "float"):
-        raise ValueError(tag)
-    value: Scalar = _CONSTRUCTOR.yaml_constructors[_TAG + tag](_CONSTRUCTOR, ScalarNode(_TAG + tag, text))
-    return text if isinstance(value, float) and not math.isfinite(value) else value
+class _Loader(yaml.SafeLoader):
+    """The loader of RingRift's orchestrator. It also keeps the position of an alias, which an edit may replace."""
 
-
-def _is_rejected(tag: Tag, text: str) -> bool:
-    """Return whether `yaml.safe_load` fails to construct a value from a text to which it gives this tag."""
-    if tag not in ("int", "float", "timestamp"):
-        return tag == "value"
-    try:
-        _CONSTRUCTOR.yaml_constructors[_TAG + tag](_CONSTRUCTOR, ScalarNode(_TAG + tag, text))
-    except (ValueError, OverflowError):
-        return True
-    return False
-
-
-def rejected_tabs(text: str) -> list[int]:
-    """Return the positions of tabs that `yaml.safe_load` rejects, although they only separate words as a space would.
-
-    libyaml, which this module uses, accepts them. Tabs in quotes, block scalars and comments are harmless. Raises
-    YamlError.
-    """
-    if "\t" not in text or load(text).node is None:
-        return []
-    events: t.Iterator[t.Any] = yaml.parse(text, Loader=Loader)
-    kept = [(event.start_mark.index, event.end_mark.index) for event in events if getattr(event, "style", None)]
-    tabs, position = [], 0
-    for start, end in [*kept, (len(text), len(text))]:
-        matches = re.finditer(r"(?<!\S)#.*|\t", text[position:start])
-        tabs += [position + match.start() for match in matches if match.group() == "\t"]
-        position = end
-    return tabs
-
-
-@functools.lru_cache(maxsize=4)
-def check_readable(text: str) -> None:
-    """Raise YamlError if `yaml.safe_load`, which RingRift's orchestrator uses, rejects a text that `load` accepts."""
-    try:
-        yaml.safe_load(text)
-    except yaml.YAMLError as exc:
-        raise YamlError([syntax_error(text, exc)]) from exc
+    def compose_node(self, parent: t.Any, index: t.Any) -> t.Any:
+        event = t.cast(t.Any, self).peek_event()
+        node = super().compose_node(parent, index)
+        is_alias = isinstance(event, yaml.AliasEvent)
+        return _Alias("", node, event.start_mark, event.end_mark) if is_alias else node
 
 
 @functools.lru_cache(maxsize=4)
@@ -225,109 +177,84 @@ def load(text: str) -> YamlTree:
     """Parse one YAML document. Callers share the result, so they must not change it. Raises YamlError."""
     reader = _Reader(text)
     try:
-        node = reader.document()
+        composed = yaml.compose(text, Loader=_Loader)
+        node = reader.read(composed, "") if composed else None
     except yaml.YAMLError as exc:
         raise YamlError([syntax_error(text, exc)]) from exc
+    except RecursionError:
+        raise YamlError([ValidationError("", 1, 1, _TOO_DEEP)]) from None
     return YamlTree(node.data if node else None, node, reader.duplicates, reader.misread)
 
 
-def _fail(event: t.Any, message: str, path: str = "") -> t.NoReturn:
-    raise YamlError([ValidationError(path, event.start_mark.line + 1, event.start_mark.column + 1, message)])
+def _fail(node: t.Any, message: str, path: str = "") -> t.NoReturn:
+    raise YamlError([ValidationError(path, node.start_mark.line + 1, node.start_mark.column + 1, message)])
 
 
 class _Reader:
-    """A reader that builds nodes from the parser's events.
+    """A reader that adds the values to PyYAML's nodes.
 
     An alias shares the value of its anchor, so aliases take no memory until the values are serialized.
     """
 
     def __init__(self, text: str) -> None:
         self.text = text
-        # The type stubs don't know the fields of events.
-        self.events: t.Iterator[t.Any] = yaml.parse(text, Loader=Loader)
-        self.anchors: dict[str, YamlNode] = {}
+        self.constructor: t.Any = yaml.SafeLoader("")
+        self.nodes: dict[yaml.Node, YamlNode] = {}
         self.duplicates: list[ValidationError] = []
         self.misread: list[tuple[str, YamlNode]] = []
-        self.node_count = 0
 
-    def document(self) -> YamlNode | None:
-        node = None
-        for event in self.events:
-            if isinstance(event, DocumentStartEvent) and node:
-                _fail(event, "a second document starts here; the file must contain only one")
-            if isinstance(event, NodeEvent):
-                node = self._node(event, "", 1)
-        return node
-
-    def _node(self, event: t.Any, path: str, depth: int) -> YamlNode:
-        anchor = event.anchor
-        if isinstance(event, AliasEvent):
-            if anchor not in self.anchors:
-                _fail(event, f"the alias *{anchor} is used before the value of its anchor &{anchor} ends", path)
-            return dataclasses.replace(self.anchors[anchor], style="*", **_position(event, event))
+    def read(self, node: t.Any, path: str, depth: int = 1) -> YamlNode:
+        if isinstance(node, _Alias):
+            if node.value not in self.nodes:
+                _fail(node, "this alias is inside the value of its own anchor", path)
+            return dataclasses.replace(self.nodes[node.value], style="*", **self._position(node))
+        tag = node.tag.replace(_TAG, "")
         if depth > MAX_DEPTH:
-            _fail(event, f"nested deeper than {MAX_DEPTH} levels")
-        self.node_count += 1
-        if isinstance(event, ScalarEvent):
-            node = self._scalar(event, path)
-        elif event.tag not in (None, "!", _TAG + "map", _TAG + "seq"):
-            _fail(event, f"the tag {event.tag.replace(_TAG, '!!')} is not supported; remove it", path)
+            _fail(node, _TOO_DEEP)
+        if tag not in _TAGS[node.id]:
+            _fail(node, f"the tag {node.tag.replace(_TAG, '!!')} is not supported; remove it", path)
+        if node.id == "scalar":
+            result = self._scalar(node, tag, path)
+        elif node.id == "mapping":
+            result = self._mapping(node, path, depth)
         else:
-            node = (self._mapping if isinstance(event, MappingStartEvent) else self._list)(event, path, depth)
-        if node.size > MAX_ALIAS_FACTOR * (1000 + self.node_count):
-            _fail(event, "the aliases expand to too much data; write the values out", path)
-        if anchor in self.anchors:
-            _fail(event, f"the anchor &{anchor} is defined twice; rename one of them", path)
-        if anchor:
-            self.anchors[anchor] = node
-        return node
+            items = [self.read(item, f"{path}[{index}]", depth + 1) for index, item in enumerate(node.value)]
+            result = self._collection(node, [item.data for item in items], items, items=items)
+        if result.size > MAX_ALIAS_FACTOR * (1000 + len(self.nodes)):
+            _fail(node, "the aliases expand to too much data; write the values out", path)
+        self.nodes[node] = result
+        return result
 
-    def _scalar(self, event: t.Any, path: str) -> YamlNode:
-        text = event.value
-        has_tag = event.tag not in (None, "!")
-        tag = event.tag if has_tag else _CONSTRUCTOR.resolve(ScalarNode, text, event.implicit)
-        tag = tag.replace(_TAG, "" if tag.startswith(_TAG) else "!!")
+    def _scalar(self, node: t.Any, tag: Tag, path: str) -> YamlNode:
+        result = YamlNode(node.value, tag, node.value, node.style or "", **self._position(node))
         try:
-            data = _scalar_value(tag, text)
-        except (ValueError, LookupError):
-            if has_tag:
-                _fail(
-                    event, f"{text[:40]!r} does not fit the tag {event.tag.replace(_TAG, '!!')}; remove the tag", path
-                )
+            value = node.value if tag == "merge" else self.constructor.construct_object(node, deep=True)
+        except (ValueError, LookupError, ArithmeticError, AttributeError, yaml.YAMLError):
+            if self.text[result.start] == "!":
+                _fail(node, f"{node.value[:40]!r} does not fit the tag !!{tag}; remove the tag", path)
             # It looks like a number or a date but is not one, so it is text.
-            data = text
-        position = _position(event, event)
-        # The parser includes the blank lines after a scalar in its range.
-        position["end"] = position["start"] + len(self.text[position["start"] : position["end"]].rstrip(_BLANKS))
-        node = YamlNode(data, tag, text, event.style or "", **position)
-        if _is_rejected(tag, text):
-            self.misread.append((path, node))
-        return node
+            self.misread.append((path, result))
+            return result
+        is_json = tag in ("null", "bool", "int") or (tag == "float" and math.isfinite(value))
+        return dataclasses.replace(result, data=value) if is_json else result
 
-    def _list(self, start: t.Any, path: str, depth: int) -> YamlNode:
-        items: list[YamlNode] = []
-        while not isinstance(event := next(self.events), CollectionEndEvent):
-            items.append(self._node(event, f"{path}[{len(items)}]", depth + 1))
-        return _collection([item.data for item in items], start, event, items, items=items)
-
-    def _mapping(self, start: t.Any, path: str, depth: int) -> YamlNode:
+    def _mapping(self, node: t.Any, path: str, depth: int) -> YamlNode:
         pairs: list[tuple[YamlNode, YamlNode]] = []
         written: dict[str, tuple[YamlNode, YamlNode]] = {}
         merged: dict[str, tuple[YamlNode, YamlNode]] = {}
-        while not isinstance(event := next(self.events), CollectionEndEvent):
-            if not isinstance(event, ScalarEvent):
-                kind = "an alias" if isinstance(event, AliasEvent) else "a mapping or a list"
-                _fail(event, f"{kind} cannot be a key; write the key as text", path)
-            key = self._scalar(event, path)
+        for key_node, value_node in node.value:
+            if not isinstance(key_node, yaml.ScalarNode):
+                _fail(key_node, "an alias, a mapping or a list cannot be a key; write the key as text", path)
+            key = self.read(key_node, path)
             name, key_path = key.text, f"{path}.{key.text}" if path else key.text
             if not key.style and name[:1].isspace():
-                _fail(event, "the line starts with a character that looks like a space; replace it by spaces", path)
-            value = self._node(next(self.events), key_path, depth + 1)
+                _fail(key_node, "the line starts with a character that looks like a space; replace it by spaces", path)
+            value = self.read(value_node, key_path, depth + 1)
             pairs.append((key, value))
             if key.tag == "merge":
                 sources = value.items or [value]
                 if not all(isinstance(source.data, dict) for source in sources):
-                    _fail(event, "'<<' needs an alias of a mapping, or a list of such aliases", path)
+                    _fail(key_node, "'<<' needs an alias of a mapping, or a list of such aliases", path)
                 for source in reversed(sources):
                     merged.update(source.members)
                 continue
@@ -337,27 +264,20 @@ class _Reader:
             written[name] = key, value
         members = {**merged, **written}
         data = {name: value.data for name, (_key, value) in members.items()}
-        return _collection(data, start, event, [value for _key, value in pairs], pairs=pairs, members=members)
+        return self._collection(node, data, [value for _key, value in pairs], pairs=pairs, members=members)
 
+    def _collection(self, node: t.Any, data: object, children: t.Sequence[YamlNode], **content: t.Any) -> YamlNode:
+        position = self._position(node)
+        if children and not node.flow_style:
+            # The parser includes the comments after a block collection in its range.
+            position["end"] = children[-1].end
+        tag: Tag = "map" if isinstance(data, dict) else "seq"
+        size = 1 + sum(child.size for child in children)
+        return YamlNode(data, tag, "", "{" if node.flow_style else "", **position, **content, size=size)
 
-def _position(first: t.Any, last: t.Any) -> dict[str, t.Any]:
-    """Return the position of a value, from its first and its last event."""
-    start = first.start_mark
-    return {"start": start.index, "end": last.end_mark.index, "line": start.line + 1, "column": start.column + 1}
-
-
-def _collection(data: object, start: t.Any, end: t.Any, children: t.Sequence[YamlNode], **content: t.Any) -> YamlNode:
-    """Build the node of a mapping or a list. `start` and `end` are its events, and `children` are its values."""
-    position = _position(start, end)
-    if not start.flow_style:
-        # The parser also includes the comments after a block collection in its range.
-        position["end"] = children[-1].end
-    return YamlNode(
-        data,
-        "map" if isinstance(data, dict) else "seq",
-        "",
-        "{" if start.flow_style else "",
-        **position,
-        **content,
-        size=1 + sum(value.size for value in children),
-    )
+    def _position(self, node: t.Any) -> dict[str, t.Any]:
+        start, end = node.start_mark, node.end_mark.index
+        # The parser includes the blank lines after a scalar in its range.
+        while end > start.index and self.text[end - 1] in _BLANKS:
+            end -= 1
+        return {"start": start.index, "end": end, "line": start.line + 1, "column": start.column + 1}

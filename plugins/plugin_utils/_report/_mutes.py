@@ -11,7 +11,7 @@ import fnmatch
 import re
 import typing as t
 
-from .._base._name_matching import HOST_NAMES, NameMatcher
+from .._base._name_matching import NameMatcher
 from .._base._settings import MuteSetting
 from .._findings import _findings
 from .._findings._catalogue import CATALOGUE, CAUSES, RETIRED_CAUSES
@@ -109,7 +109,7 @@ def _split_names(value: object) -> list[str] | None:
 
 def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> ExpandedMutes:
     """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
-    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(_NAMES)
+    hosts, codes = NameMatcher(groups.get("all", ()), in_text=True), NameMatcher(_NAMES)
     expanded = ExpandedMutes([], [])
     for mute in mutes:
         selectors = _split_names(mute.get("node") or []) or []

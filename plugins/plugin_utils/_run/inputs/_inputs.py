@@ -12,7 +12,7 @@ import typing as t
 from ....module_utils._cluster.view import View, epoch_seconds
 from ....module_utils._observation.schema import Observation
 from ..._base import _changes
-from ..._base._name_matching import HOST_NAMES, NameMatcher
+from ..._base._name_matching import NameMatcher
 from ..._base._settings import Settings
 from ..._base._task_results import ObserveResult, observation_of
 from ..._diagnosis.node import _gone_machines
@@ -133,7 +133,7 @@ def resolve_names(settings: Settings, text: bytes, source: str, recovers: bool =
     A recovery validates `p2p_gone` after the check, because only the survivors may still know a lost voter.
     """
     hosts = list(read_cluster(text, source, settings)["hosts"])
-    host_names = NameMatcher(hosts, kind=HOST_NAMES)
+    host_names = NameMatcher(hosts, in_text=True)
     resolved: dict[str, list[str]] = {}
     errors = []
     for setting, names in {"p2p_gone": settings["p2p_gone"], "p2p_survivors": settings["p2p_survivors"]}.items():

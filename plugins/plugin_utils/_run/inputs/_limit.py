@@ -13,7 +13,7 @@ import typing as t
 from ansible.inventory.manager import split_host_pattern
 
 from ..._base import _text
-from ..._base._name_matching import HOST_NAMES, NameMatcher
+from ..._base._name_matching import NameMatcher
 from ..._base._settings import MAC_TASKS
 from ..._findings import _catalogue
 
@@ -39,7 +39,7 @@ def hosts_of(word: str, groups: Groups) -> set[str]:
 
 def errors(limit: str, groups: Groups, is_task: bool) -> list[str]:
     """Return why words of the limit can't be used. Only a task refuses a word that resembles no name."""
-    matcher = NameMatcher([*groups, *groups.get("all", ())], kind=HOST_NAMES)
+    matcher = NameMatcher([*groups, *groups.get("all", ())], in_text=True)
     members = set(groups.get("all", ())).difference(groups.get("p2p_excluded", ()))
     messages = []
     for pattern in split_host_pattern(limit):

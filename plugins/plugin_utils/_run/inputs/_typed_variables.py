@@ -13,7 +13,7 @@ import re
 import typing as t
 
 from ..._base import _booleans, _settings
-from ..._base._name_matching import HOST_NAMES, NameMatcher
+from ..._base._name_matching import NameMatcher
 from ..._base._settings import TASKS, OptionSpecs, RawVariables
 from ..._findings import _catalogue
 from . import _limit
@@ -140,7 +140,7 @@ def _maintenance_of_named_node(
     value = str(typed.get("p2p_maintenance") or "")
     named: set[str] = set()
     for word in value.replace(",", " ").split():
-        match = NameMatcher(groups.get("all", ()), kind=HOST_NAMES).match(word)
+        match = NameMatcher(groups.get("all", ()), in_text=True).match(word)
         # A reason may well contain a word such as `all`.
         is_whole_value = word == value or "," in value
         named.update(_limit.hosts_of(word, groups) if is_whole_value else (), filter(None, [match.name]))

@@ -14,7 +14,7 @@ from ansible import constants as C
 from ansible.utils.display import Display
 
 from ..._base._module_action import Variables
-from ..._base._name_matching import HOST_NAMES, NameMatcher
+from ..._base._name_matching import NameMatcher
 from ..._base._settings import Settings
 
 display = Display()
@@ -52,7 +52,7 @@ def checked(settings: Settings, task_vars: Variables, hosts: t.Iterable[str]) ->
 
 def ignored_files(folder: pathlib.Path, known: t.Collection[str]) -> t.Iterator[IgnoredFile]:
     """Yield the files that another one hides, or whose name resembles one of the `known` hosts or groups."""
-    matcher, extensions = NameMatcher(known, kind=HOST_NAMES), ["", *C.YAML_FILENAME_EXTENSIONS]
+    matcher, extensions = NameMatcher(known, in_text=True), ["", *C.YAML_FILENAME_EXTENSIONS]
     for path in sorted(folder.glob("[!.]*")):
         name = path.stem if path.suffix in extensions and path.name not in known else path.name
         if name in known:

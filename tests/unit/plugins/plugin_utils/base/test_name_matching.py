@@ -3,13 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._name_matching import (
-    HOST_NAMES,
-    NameMatcher,
-    quote_name,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._name_matching import NameMatcher
 
-HOSTS = NameMatcher(["alpha-1", "beta-1", "cpu-voter-1", "lambda-gh200-1", "Twin-1", "twin_1"], kind=HOST_NAMES)
+HOSTS = NameMatcher(["alpha-1", "beta-1", "cpu-voter-1", "lambda-gh200-1", "Twin-1", "twin_1"], in_text=True)
 
 
 @pytest.mark.parametrize(
@@ -26,9 +22,6 @@ HOSTS = NameMatcher(["alpha-1", "beta-1", "cpu-voter-1", "lambda-gh200-1", "Twin
         "alpha 1",
         "alpha-1\u200b",
         "ａｌｐｈａ－１",
-        "\u0430lpha-1",
-        "alpha-l",
-        "alpha-01",
         "<alpha-1>",
         "alpha-1.",
     ],
@@ -37,7 +30,7 @@ def test_case_quotes_and_separators_do_not_matter(written):
     assert HOSTS.match(written) == ("alpha-1", [])
 
 
-@pytest.mark.parametrize("written", ["alhpa-1", "alpha1", "alpa-1", "alpha.1"])
+@pytest.mark.parametrize("written", ["alhpa-1", "alpha1", "alpa-1", "alpha.1", "\u0430lpha-1", "alpha-l", "alpha-01"])
 def test_a_typing_error_suggests_the_similar_name(written):
     assert HOSTS.match(written) == (None, ["alpha-1"])
 
@@ -48,11 +41,7 @@ def test_an_embedded_or_partial_name_gets_a_suggestion(written):
 
 
 def test_missing_separators_are_noticed_in_short_words():
-    assert NameMatcher(["gpu-h100"], kind=HOST_NAMES).match("gpuh100") == (None, ["gpu-h100"])
-
-
-def test_letters_of_another_alphabet_are_shown():
-    assert quote_name("\u0430lpha") == "'\\u0430lpha'" and quote_name("knoten-ü") == "'knoten-ü'"
+    assert NameMatcher(["gpu-h100"], in_text=True).match("gpuh100") == (None, ["gpu-h100"])
 
 
 @pytest.mark.parametrize("written", ["alpha-2", "gpu-voter-1", "lambda-gh200-11", "mac-studio", "b"])

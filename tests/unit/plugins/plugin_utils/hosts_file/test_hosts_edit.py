@@ -192,18 +192,18 @@ def test_unusual_layouts_can_be_edited(text, edits, expected):
         (FILE, {"alpha": {"note": "\udc80"}}, "edits.alpha.note: only text"),
         (FILE, {"alpha": "x"}, "edits.alpha: expected a mapping"),
         (FILE, "x", "edits: expected a mapping"),
-        ("hosts: {}\n---\nhosts: {}\n", {"a": {"k": 1}}, "line 2, column 1: a second document"),
+        (
+            "hosts: {}\n---\nhosts: {}\n",
+            {"a": {"k": 1}},
+            "line 2, column 1: not valid YAML: but found another document",
+        ),
         ("a: 1\n", {"a": {"k": 1}}, "no mapping `hosts`"),
         ("- 1\n", {"a": {"k": 1}}, "no mapping `hosts`"),
         ("hosts:\n  a: 5\n", {"a": {"k": 1}}, "hosts.a: its entry is not a mapping"),
         ("hosts:\n  a:\n    k: 1\n    k: 2\n", {"a": {"l": 1}}, "line 4: hosts.a.k: the key 'k'"),
         ("hosts:\n  a:\n    k: 1\n  a:\n    k: 2\n", {"a": {"l": 1}}, "line 4: hosts.a: the key 'a'"),
-        ("hosts:\n  a:\n    k: &k 1\n  b:\n    l: *k\n", {"a": {"k": 2}}, "the alias *k is used before"),
-        (
-            "hosts:\n  a:\n    k: {l: &k 1}\n  b:\n    l: *k\n",
-            {"a": {"k": None, "n": 1}},
-            "the alias *k is used before",
-        ),
+        ("hosts:\n  a:\n    k: &k 1\n  b:\n    l: *k\n", {"a": {"k": 2}}, "undefined alias 'k'"),
+        ("hosts:\n  a:\n    k: {l: &k 1}\n  b:\n    l: *k\n", {"a": {"k": None, "n": 1}}, "undefined alias 'k'"),
         ("hosts:\n  a: &a\n    k: 1\n  b: *a\n", {"b": {"k": 2}}, "hosts.b: the entry comes from an anchor"),
         ("hosts:\n  a: &a\n    k: 1\n  b: *a\n", {"a": {"k": 2}}, "hosts.b.k: the edits would also"),
         ("b: &b {k: 1}\nhosts:\n  a:\n    <<: *b\n    l: 1\n", {"a": {"k": None}}, "hosts.a.k: the edits would also"),
@@ -456,9 +456,7 @@ def test_a_faulty_edit_is_noticed_and_refused(monkeypatch):
         edit(FILE, {"alpha": {"ssh_host": "203.0.113.9"}})
 
 
-@pytest.mark.parametrize("loader", [yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)])
-def test_edits_do_not_depend_on_the_yaml_parser(loader, monkeypatch):
-    monkeypatch.setattr(_yaml_tree, "Loader", loader)
+def test_several_kinds_of_edits_can_be_made_at_once():
     result = edited(
         FILE, {"alpha": {"role": "x", "note": None, "new": 1}, "beta": {"tags": None, "n": 2}, "gamma": {"role": "y"}}
     )

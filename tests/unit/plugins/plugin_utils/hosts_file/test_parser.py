@@ -433,9 +433,9 @@ def test_invalid_host_names_are_refused_with_their_line(name):
         ("hosts:\n  a:\n    role: x\n    role: y\n", "hosts.a.role", 4, "first on line 3"),
         ("hosts: {}\nhosts: {}\n", "hosts", 2, "twice"),
         ("hosts:\n\ta: 1\n", "", 2, "tabs"),
-        ("hosts: {}\n---\nhosts: {}\n", "", 2, "second document"),
+        ("hosts: {}\n---\nhosts: {}\n", "", 2, "a single document"),
         (b"hosts: {}\nx: \xff\n", "", 2, "UTF-8"),
-        ("hosts: {}\n".encode("utf-16"), "", 1, "UTF-16"),
+        ("hosts: {}\n".encode("utf-16"), "", 1, "save the file as UTF-8"),
     ],
 )
 def test_an_error_in_the_file_is_reported_with_its_line(text, path, line, expected):

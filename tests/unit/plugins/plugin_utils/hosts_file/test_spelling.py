@@ -119,12 +119,8 @@ def test_a_value_can_be_written_in_many_ways(key, field, right, written):
 @pytest.mark.parametrize(
     "written, readable",
     [
-        ("note:\tspare", "note: spare"),
-        ("note: spare\t", "note: spare "),
-        ("note: spare\t# since\tMay", "note: spare # since\tMay"),
-        ("note: 'a\tb'\t", "note: 'a\tb' "),
+        ("note: 'a\tb' # since\tMay", "note: 'a\tb' # since\tMay"),
         ("note: |\n      a\tb", "note: |\n      a\tb"),
-        ("storage_paths: {a:\t/x,\tb: /y}", "storage_paths: {a: /x, b: /y}"),
         ("since: 2026-02-30", "since: '2026-02-30'"),
         ("since: 2026-02-28 25:00:00", "since: '2026-02-28 25:00:00'"),
         ("note: =", "note: '='"),
@@ -138,7 +134,10 @@ def test_ringrift_can_read_the_corrected_file(written, readable):
     assert yaml.safe_load(content)["p2p_voters"] == parse(text)["voters"] == ["alpha-1"]
 
 
-@pytest.mark.parametrize("written", ["note: &since 2026-02-30", "note: |\t\n      a", "{x?: 1}"])
+@pytest.mark.parametrize(
+    "written",
+    ["note: &since 2026-02-30", "note: |\t\n      a", "{x?: 1}", "note:\tspare", "note: spare\t", "note: 'a'\t"],
+)
 def test_what_ringrift_cannot_read_is_refused_with_its_line(written):
     text = f"{HOSTS}    more: {written}\n" if written[0] == "{" else f"{HOSTS}    {written}\n"
     with pytest.raises(_parser.ClusterFileError) as caught:

@@ -12,16 +12,6 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _y
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-LOADERS = [
-    pytest.param(yaml.SafeLoader, id="python"),
-    pytest.param(getattr(yaml, "CSafeLoader", yaml.SafeLoader), id="c"),
-]
-
-
-@pytest.fixture(params=LOADERS, autouse=True)
-def loader(request, monkeypatch):
-    monkeypatch.setattr(_yaml_tree, "Loader", request.param)
-
 
 def faults(text: str) -> list[_yaml_tree.ValidationError]:
     with pytest.raises(_yaml_tree.YamlError) as caught:
@@ -117,15 +107,16 @@ def test_a_duplicate_key_is_reported_with_both_lines_and_the_later_value_counts(
     [
         ("a: [1,\n", 2, "not valid YAML"),
         ("a:\n\tb: 1\n", 2, "not with tabs"),
+        ("a: 1\nb:\t2\n", 2, "replace each other one by a space"),
         ("a: 1\nb: \x01\n", 2, "U+0001"),
-        ("a: 1\nb: *missing\n", 2, "*missing"),
-        ("a: &a [*a]\n", 1, "*a"),
+        ("a: 1\nb: *missing\n", 2, "alias 'missing'"),
+        ("a: &a [*a]\n", 1, "its own anchor"),
         ("a: !!python/object:os.system x\n", 1, "!!python/object:os.system"),
         ("a: !thing {}\n", 1, "!thing"),
         ("a: !!int x\n", 1, "!!int"),
         ("? [a]\n: b\n", 1, "cannot be a key"),
         ("a: &x 1\n*x : 2\n", 2, "cannot be a key"),
-        ("a: 1\n---\nb: 1\n", 2, "second document"),
+        ("a: 1\n---\nb: 1\n", 2, "a single document"),
         ("x: 1\na:\n  <<: 5\n", 3, "<<"),
         ("x: 1\na:\n  <<: [5]\n", 3, "<<"),
     ],
