@@ -41,7 +41,7 @@ StageName = t.Literal[
     "Check the inventory", "Observe and diagnose", "Observe", "Start workers during the heartbeat wait",
     "Identify the leader", "Preview the rollback", "Diagnose", "Repair", "Restart", "Reset the previous results",
     "Prepare", "Roll back", "Plan", "Verify", "Finish the task", "Report", "Wait for jobs",
-    "Restart the Mac", "Pause or resume the runs",
+    "Restart the Mac", "Fetch missing models", "Pause or resume the runs",
     "Pack the files of a run for support", "Show the status", "Schedule the check", "Fetch the hosts file",
     # Users' copies of the playbooks of earlier releases have these names.
     "Observe and judge", "Start while listening", "Watch who leads", "Judge", "Begin anew",
@@ -62,6 +62,7 @@ STAGES: dict[StageName, Stage] = {
     "Plan": Stage("planning", ""),
     "Verify": Stage("verifying", "verified", observes=True, verifies=True),
     "Restart the Mac": Stage("restarting the Mac", ""),
+    "Fetch missing models": Stage("copying models", ""),
     "Finish the task": Stage("finishing", ""),
     "Report": Stage("reporting", ""),
     "Wait for jobs": Stage("jobs", ""),

@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import json
+import pathlib
 
 import pytest
+import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.changes import Change, with_kinds
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _changes
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
@@ -369,3 +371,10 @@ def test_a_recovery_that_its_check_refuses_is_not_the_next_step():
     assert "--check" not in _next_step.next_step(report).command
     report["stopped"] = ["too few other members are fit to be a voter"]
     assert "--check" in _next_step.next_step(report).command
+
+
+def test_every_play_of_our_playbooks_is_a_stage():
+    """The callback prints any other play as a user's own, with Ansible's banners."""
+    playbooks = pathlib.Path(_console.__file__).parents[3] / "playbooks"
+    plays = [play for path in playbooks.glob("*.yml") for play in yaml.safe_load(path.read_text()) if "hosts" in play]
+    assert plays and {play["name"] for play in plays} <= _console.STAGES.keys()
