@@ -93,6 +93,10 @@ class GenerationError(Exception):
         super().__init__("; ".join(self.faults))
 
 
+class PartialChangeError(GenerationError):
+    """A change has failed, and some of its files could not be restored. The next write tries that again."""
+
+
 def digest(content: bytes) -> str:
     """Return the hexadecimal SHA-256 of bytes."""
     return hashlib.sha256(content).hexdigest()

@@ -15,7 +15,7 @@ from .._node import files, formats, privileges
 from .._release.checkout import Checkout
 from .._release.layout import ReleaseError
 from . import entries, history, legacy_history, path_states
-from .entries import GenerationError
+from .entries import GenerationError, PartialChangeError
 from .history import History
 from .managed_files import LEGACY_RECORDS_FOLDER, MAX_FILE_SIZE
 from .path_states import ABSENT, HOSTS_FILE_SUFFIX, PathState, PathStates
@@ -144,12 +144,14 @@ class Storage:
                     self.finish(list(after))
                 files.rename_into_place(state_folder, os.path.basename(staged_history), "history.json")
             except (OSError, GenerationError, ReleaseError) as exc:
-                self._undo(old_history)
+                reason = f"{path} can't be written: {exc.strerror or exc}" if isinstance(exc, OSError) else str(exc)
+                try:
+                    self._undo(old_history)
+                except GenerationError as remaining:
+                    raise PartialChangeError([reason, *remaining.faults]) from exc
                 if isinstance(exc, GenerationError):
                     raise
-                if isinstance(exc, ReleaseError):
-                    raise GenerationError(f"{exc}; nothing was changed") from exc
-                raise GenerationError(f"{path} can't be written: {exc.strerror or exc}; nothing was changed") from exc
+                raise GenerationError(f"{reason}; nothing was changed") from exc
         self._remove_unused(old_history, new_history)
 
     def _missing_digests(self, state_map: PathStates) -> list[str]:
@@ -220,7 +222,7 @@ class Storage:
     def _undo(self, old_history: History) -> History:
         """Undo the pending change, if there is one, and return the resulting history.
 
-        If a file can't be restored, the others are still tried, and GenerationError is raised at the end.
+        If a file can't be restored, the others are still tried, and PartialChangeError is raised at the end.
         """
         pending = old_history["pending"]
         if pending is None:
@@ -242,7 +244,7 @@ class Storage:
                     error += f"; a copy of its content is in {self._path('blobs', state['sha256'])}"
                 errors.append(error)
         if errors:
-            raise GenerationError(errors)
+            raise PartialChangeError(errors)
         if self.finish is not None:
             with contextlib.suppress(GenerationError):
                 self.finish(list(before))

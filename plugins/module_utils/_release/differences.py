@@ -4,7 +4,8 @@
 """Compares the files of a checkout with its commit.
 
 Git exits with 0 if it can't replace a file, and a killed git leaves its work half done. The files that remain from
-another commit are *stale*. Git has their content, so replacing them loses nothing, unlike replacing an edit.
+another commit are *stale*, and so are those that an unfinished switch has cut short. Git has their content, so
+replacing them loses nothing, unlike replacing an edit.
 """
 
 from __future__ import annotations
@@ -22,6 +23,8 @@ from .seeds import SEEDS_VARIABLE
 
 # This reference is set before a switch, because the reflog only has the switches that have finished.
 TARGET_REFERENCE = "refs/ringrift-p2p/target"
+# This reference has the commit that a switch leaves. It exists until the files are those of one commit again.
+SOURCE_REFERENCE = "refs/ringrift-p2p/source"
 # A stale file is recognized if it is from one of this many commits that were checked out last.
 _MAX_EARLIER_COMMITS = 20
 _SUBMODULE_MODE = "160000"
@@ -101,13 +104,16 @@ def find(repository: Repository) -> Differences:
     is_staged = tracked_changes(repository)
     earlier: dict[str, set[str]] = {}
     leftovers = set()
-    for change in _earlier_changes(repository):
+    references = _references(repository)
+    for change in _earlier_changes(repository, references.values()):
         earlier.setdefault(change.name, set()).add(change.other)
         if change.current == MISSING and _may_be_leftover(repository, change.name):
             leftovers.add(change.name)
     unstaged = {name for name in earlier if name in is_staged and not is_staged[name]}
     on_disk = versions_on_disk(repository, sorted(unstaged | (leftovers - is_staged.keys())))
     stale = {name for name, version in on_disk.items() if version in earlier[name]}
+    if SOURCE_REFERENCE in references:
+        stale.update(_half_switched(repository, changes_to(repository, references.values()), is_staged))
     result = Differences([], [], [])
     for name in sorted(is_staged.keys() - stale):
         if _has_only_other_seeds(repository, name, [f"HEAD:{name}"]):
@@ -119,11 +125,46 @@ def find(repository: Repository) -> Differences:
     return result._replace(stale=sorted(stale))
 
 
-def _earlier_changes(repository: Repository) -> list[Change]:
+def _references(repository: Repository) -> dict[str, str]:
+    """Return the commits of the last switch, by their reference."""
+    words = repository.git("for-each-ref", "--format=%(refname) %(objectname)", TARGET_REFERENCE, SOURCE_REFERENCE)
+    return dict(zip(words.split()[::2], words.split()[1::2]))
+
+
+def _half_switched(repository: Repository, changes: t.Sequence[Change], tracked: t.Container[str]) -> set[str]:
+    """Return the files that an unfinished switch has deleted, replaced or cut short. `tracked` ones differ for git."""
+    on_disk, found = versions_on_disk(repository, {change.name for change in changes}), set()
+    for name, current, other in changes:
+        version = on_disk[name]
+        if version == current:
+            # Only the index may be that of the other commit.
+            is_affected = name in tracked
+        elif version in (other, MISSING):
+            is_affected = True
+        else:
+            is_affected = version != UNKNOWN and any(_is_start_of(repository, name, one) for one in (current, other))
+        if is_affected:
+            found.add(name)
+    return found
+
+
+def _is_start_of(repository: Repository, name: str, version: str) -> bool:
+    """Return whether a file has only the first bytes of this version."""
+    if version == MISSING:
+        return False
+    try:
+        # The file is decoded like git's output. Its last character may be incomplete.
+        with acting_as(repository.actor), open(f"{repository.root}/{name}", encoding="utf-8", errors="replace") as file:
+            start = file.read().rstrip("\ufffd")
+    except OSError:
+        return False
+    return repository.git("cat-file", "blob", version, strip=False).startswith(start)
+
+
+def _earlier_changes(repository: Repository, switched: t.Iterable[str]) -> list[Change]:
     """Return the differences of the commits that were checked out before, or were about to be."""
     reflog = repository.git("log", "--walk-reflogs", "--max-count=200", "--format=%H", "HEAD", "--").split()
-    target = repository.git("for-each-ref", "--format=%(objectname)", TARGET_REFERENCE).split()
-    return changes_to(repository, list(dict.fromkeys([*target, *reflog]))[:_MAX_EARLIER_COMMITS])
+    return changes_to(repository, list(dict.fromkeys([*switched, *reflog]))[:_MAX_EARLIER_COMMITS])
 
 
 def _may_be_leftover(repository: Repository, name: str) -> bool:

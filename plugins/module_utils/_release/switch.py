@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import pathlib
 import typing as t
 
 from .._node.privileges import acting_as
-from . import differences, ownership
+from . import differences, ownership, space
 from .differences import MISSING, Differences
 from .layout import ReleaseError
 from .repository import Repository, listed
@@ -28,13 +29,14 @@ class SwitchPlan(t.NamedTuple):
     ready: list[str]
     # The new commit does not have these files.
     deleted: list[str]
+    changes: list[differences.Change]
 
 
 def plan(
     repository: Repository, revision: str, reference: str | None, environment: t.Mapping[str, str] | None = None
 ) -> SwitchPlan:
     """Plan a switch, or raise ReleaseError if it would fail. `environment` is what git needs to find the commit."""
-    for name in filter(None, ("index", "HEAD", reference, differences.TARGET_REFERENCE)):
+    for name in filter(None, ("index", "HEAD", reference, differences.TARGET_REFERENCE, differences.SOURCE_REFERENCE)):
         lock = repository.git_path(f"{name}.lock")
         if os.path.lexists(lock):
             raise ReleaseError(f"{lock} exists. If no git command is running there, remove it, then repeat the run")
@@ -56,7 +58,8 @@ def plan(
             f"{repository.tree} has untracked files that {revision[:12]} would overwrite ({listed(obstacles)}). "
             "Move them away, then repeat the run"
         )
-    return SwitchPlan(found, access, ready, [name for name, version in target.items() if version == MISSING])
+    space.check(repository, commit, changes, environment)
+    return SwitchPlan(found, access, ready, [name for name, version in target.items() if version == MISSING], changes)
 
 
 def edits_error(repository: Repository, names: t.Sequence[str]) -> ReleaseError:
@@ -82,25 +85,75 @@ def switch(repository: Repository, revision: str, branch: str | None) -> None:
     """Move the work tree to a revision, on `branch` if one is given and otherwise with a detached HEAD.
 
     Untracked files and edits are kept. If they conflict with the revision, nothing changes. Afterwards, every other
-    file is that of the revision, or ReleaseError is raised.
+    file is that of the revision. Otherwise, the previous commit is restored, and ReleaseError is raised.
     """
     steps = plan(repository, revision, f"{BRANCH_PREFIX}{branch}" if branch else None)
     repository.gain_access(steps.access)
     _save_local_commits(repository, revision, branch)
     _restore(repository, sorted({*steps.found.stale, *steps.found.seeds_only} - {*steps.ready}))
+    source = _position(repository)
+    versions = differences.versions_on_disk(repository, (change.name for change in steps.changes))
     repository.git("update-ref", differences.TARGET_REFERENCE, revision)
-    repository.git_on_files(["update-index", "--add", "--remove"], steps.ready)
+    repository.git("update-ref", differences.SOURCE_REFERENCE, source[0])
+    try:
+        repository.git_on_files(["update-index", "--add", "--remove"], steps.ready)
+        _check_out(repository, revision, branch)
+        _verify(repository, revision, steps)
+    except ReleaseError:
+        # If this fails too, the reference stays, and the next switch replaces the files that remain.
+        with contextlib.suppress(ReleaseError, OSError):
+            _revert(repository, source, steps.changes, versions)
+            repository.git("update-ref", "-d", differences.SOURCE_REFERENCE)
+        raise
+    repository.git("update-ref", "-d", differences.SOURCE_REFERENCE)
+
+
+def _position(repository: Repository) -> tuple[str, str | None]:
+    """Return the checked-out commit, and its branch unless HEAD is detached."""
+    branch = repository.git("rev-parse", "--abbrev-ref", "HEAD")
+    return repository.git("rev-parse", "HEAD"), None if branch == "HEAD" else branch
+
+
+def _check_out(repository: Repository, revision: str, branch: str | None) -> None:
     target = ["-B", branch, revision] if branch else ["--detach", revision]
     repository.git("checkout", "--quiet", "--no-overwrite-ignore", *target)
-    _verify(repository, revision, steps)
+
+
+def _revert(
+    repository: Repository,
+    source: tuple[str, str | None],
+    changes: t.Sequence[differences.Change],
+    versions: t.Mapping[str, str],
+) -> None:
+    """Restore what a failed switch from `source` has touched. `versions` are those of the files before it."""
+    now = differences.versions_on_disk(repository, versions)
+    touched = [change for change in changes if now[change.name] != versions[change.name]]
+    # All files are deleted first, which frees the space for the old ones.
+    with acting_as(repository.actor):
+        for change in touched:
+            path = f"{repository.root}/{change.name}"
+            if os.path.islink(path) or os.path.isfile(path):
+                os.unlink(path)
+            if change.current == MISSING:
+                with contextlib.suppress(OSError):
+                    os.removedirs(os.path.dirname(path))
+    restored = [change.name for change in touched if change.current != MISSING]
+    repository.git_on_files(["checkout", "--quiet", source[0]], restored)
+    repository.git_on_files(["reset", "--quiet", source[0]], list(versions))
+    if _position(repository) != source:
+        _check_out(repository, *source)
+    if differences.find(repository).stale:
+        raise ReleaseError(f"{repository.tree} still has files of another commit")
 
 
 def _restore(repository: Repository, names: t.Sequence[str]) -> None:
     """Make these files as the current commit has them, which may be not at all."""
+    repository.git_on_files(["reset", "--quiet", "HEAD"], names)
     tracked = repository.git_on_files(["ls-files", "-z"], names)
     with acting_as(repository.actor):
         for name in set(names).difference(tracked):
-            os.unlink(f"{repository.root}/{name}")
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(f"{repository.root}/{name}")
     repository.git_on_files(["checkout", "--quiet", "HEAD"], tracked)
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._generation.entries import GenerationError
+from .._generation.entries import GenerationError, PartialChangeError
 from .._generation.reload import reload
 from .._generation.store import GenerationResult, Store
 from .._generation.trial_store import TrialStore
@@ -20,7 +20,8 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, t.Any]
     try:
         result = _apply(parameters, check_mode)
     except GenerationError as exc:
-        return {"failed": True, "msg": "; ".join(exc.faults), "faults": exc.faults}
+        failure = {"failed": True, "msg": "; ".join(exc.faults), "faults": exc.faults}
+        return {**failure, "changed": True} if isinstance(exc, PartialChangeError) else failure
     if not check_mode and {"path": "/etc/ringrift/keeper", "action": "removed"} in result["files"]:
         result["done"] += _stop_keepers()
     return with_kinds(result)

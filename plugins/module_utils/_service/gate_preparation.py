@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
+from .._generation.entries import PartialChangeError
 from .._node import maintenance
 from . import local_processes
 from .gate_context import Context
@@ -107,6 +108,8 @@ class Preparation:
         try:
             written = self.node.retrying(lambda: store.write_staged(generation))
         except NODE_ERRORS as error:
+            if isinstance(error, PartialChangeError):
+                self.node.result["done"].append("left a part of the new files, because the old ones can't be restored")
             raise StepFailure(
                 "startup", f"{self.node.name} is not restarted: its files can't be written: {error}."
             ) from error

@@ -55,7 +55,8 @@ def lines(report: Report) -> list[str]:
             if change.kind in NEVER_SHORTENED:
                 prominent.append((node, _text.one_line(change)))
             elif change.kind == "files_written":
-                usual += [(node, fix) for fix in _fixes(report, node) or [NEW_FILES]]
+                if _keeps_new_files(report, node):
+                    usual += [(node, fix) for fix in _fixes(report, node) or [NEW_FILES]]
             elif change.kind in WORDS:
                 usual.append((node, WORDS[change.kind]))
             elif change.kind == "hosts_file_edited":
@@ -73,6 +74,12 @@ def lines(report: Report) -> list[str]:
         *(f"{words} {_console.describe_nodes(nodes, max_characters=70 - len(words))}" for nodes, words in grouped),
         *_console.shortened(_in_full([*edits, *others]), "changes", 4),
     ]
+
+
+def _keeps_new_files(report: Report, node: str) -> bool:
+    """Return whether the files that a run has written are still there at its end."""
+    run = report["run"]
+    return node in run.get("lasting", ()) or node not in run.get("written", ())
 
 
 def _in_full(changes: list[tuple[str, str]]) -> list[str]:

@@ -8,14 +8,23 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import (
+    GenerationError,
+    PartialChangeError,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor, command_as_user
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request, ownership
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import (
+    checkout_request,
+    differences,
+    ownership,
+    space,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 
@@ -345,3 +354,93 @@ def test_a_tag_that_looks_like_a_commit_id_is_a_tag(node):
     node.git("tag", "20260101", where=node.remote)
     node.git("fetch", "--quiet", "--tags")
     assert Checkout(str(node.tree)).resolve("20260101") == {"reference": "refs/tags/20260101", "revision": second}
+
+
+LARGE = {**FIRST, "README": "two\n" * 50000, **{f"app/tables/{number}.py": "# é\n" * 100000 for number in range(4)}}
+
+
+@pytest.fixture
+def small_disk(folder):
+    """Return a node whose checkout is on a disk of its own, and a function that leaves it so many free kilobytes."""
+    disk = folder / "home"
+    disk.mkdir()
+    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=20m", "none", disk], check=False).returncode:
+        pytest.skip("a disk can't be mounted here")
+
+    def leave(kilobytes):
+        size = shutil.disk_usage(disk).used // 1024 + kilobytes
+        subprocess.run(["mount", "-o", f"remount,size={size}k", disk], check=True)
+
+    try:
+        yield Node(folder), leave
+    finally:
+        subprocess.run(["umount", disk], check=True)
+
+
+def move(node, revision):
+    return node.store.present([{"path": str(node.tree), "revision": revision, "branch": "main"}])
+
+
+@pytest.mark.parametrize("check", [True, False], ids=["preview", "run"])
+def test_a_commit_that_does_not_fit_is_refused_before_a_file_is_touched(small_disk, check):
+    node, leave = small_disk
+    large = node.publish(LARGE)
+    leave(900)
+    assert "MB free. Free some space" in node.fetch(large, check)["msg"]
+    assert node.files() == FIRST
+
+
+def test_a_disk_that_fills_during_the_switch_leaves_the_old_commit(small_disk, monkeypatch):
+    node, leave = small_disk
+    large = node.publish(LARGE)
+    node.fetch(large, False)
+    monkeypatch.setattr(space, "check", lambda *_arguments: None)
+    leave(900)
+    with pytest.raises(GenerationError, match="nothing was changed"):
+        move(node, large)
+    assert node.files() == FIRST
+    assert (node.git("rev-parse", "HEAD"), node.git("branch", "--show-current")) == (node.first, "main")
+    assert node.git("status", "--porcelain") == ""
+    leave(9000)
+    node.update(large)
+    assert node.files() == LARGE
+
+
+def test_files_that_cannot_be_restored_are_reported_and_never_count_as_edits(small_disk, monkeypatch):
+    node, leave = small_disk
+    large = node.publish(LARGE)
+    node.fetch(large, False)
+    run_git = Checkout.git
+
+    def fail_to_restore(checkout, *arguments, **options):
+        if arguments[0] in ("checkout", "reset") and "--" in arguments:
+            raise ReleaseError("No space left on device")
+        return run_git(checkout, *arguments, **options)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(space, "check", lambda *_arguments: None)
+        patch.setattr(Checkout, "git", fail_to_restore)
+        leave(900)
+        with pytest.raises(PartialChangeError) as failure:
+            move(node, large)
+    assert "nothing was changed" not in str(failure.value)
+    assert node.differences().edited == []
+    leave(9000)
+    move(node, large)
+    assert node.files() == LARGE
+
+
+@pytest.mark.parametrize(("text", "is_edit"), [("", False), ("two\ntw", False), ("two\nmine\n", True)])
+def test_a_file_that_a_killed_switch_has_cut_short_is_stale_unless_it_was_edited_since(node, text, is_edit):
+    large = node.publish(LARGE)
+    node.fetch(large, False)
+    node.git("update-ref", differences.TARGET_REFERENCE, large, user=OWNER)
+    node.git("update-ref", differences.SOURCE_REFERENCE, node.first, user=OWNER)
+    (node.tree / "README").write_text(text)
+    assert node.differences()[:2] == ((["README"], []) if is_edit else ([], ["README"]))
+
+
+def test_a_file_that_the_operator_has_shortened_after_a_switch_is_an_edit(node):
+    node.update(node.publish(LARGE))
+    (node.tree / "README").write_text("two\n")
+    assert node.differences().edited == ["README"]
