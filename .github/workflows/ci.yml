@@ -71,7 +71,7 @@ jobs:
 
   macos:
     name: macOS as controller
-    runs-on: macos-15
+    runs-on: macos-latest
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
@@ -91,7 +91,10 @@ jobs:
       - name: Schedule the check, and restart an agent that is slow to stop, with the real launchd
         env:
           REAL_LAUNCHD: "1"
+          # An address that is reserved for documentation.
+          MAC_ADDRESS: 198.51.100.7
         run: |
+          sudo ifconfig lo0 alias "$MAC_ADDRESS/32"
           "$RUNNER_TEMP/newest/bin/python" -m pytest -rs tests/unit/mac
 
   docsite:

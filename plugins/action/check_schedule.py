@@ -62,6 +62,8 @@ class ActionModule(_task_context.RunAction):
                 diffs.append(_diff(str(agent.path), agent.content.decode(errors="replace"), content.decode()))
                 if not self._task.check_mode:
                     agent.replace(content)
+            elif content and not self._task.check_mode:
+                agent.enable()
         if changes_crontab and not self._task.check_mode:
             _schedulers.write_crontab(crontab)
         if self._task.check_mode and diffs:

@@ -144,6 +144,11 @@ def _remaining_seconds(deadline: float) -> float:
 
 def _resolve(host: str, port: int, deadline: float) -> list[t.Any]:
     """Resolve a host to socket addresses. Names are looked up in a thread, because the resolver has no timeout."""
+    for family in (socket.AF_INET, socket.AF_INET6):
+        # On macOS, the resolver can crash a forked process even for a numeric address.
+        with contextlib.suppress(OSError, ValueError):
+            socket.inet_pton(family, host)
+            return [(family, socket.SOCK_STREAM, 0, "", (host, port))]
     with contextlib.suppress(OSError, UnicodeError):
         # For a string, Python would load its codec for international names.
         return socket.getaddrinfo(host.encode("ascii"), port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)

@@ -171,11 +171,19 @@ def _last_option(argv: t.Sequence[str], name: str) -> str:
     return str(values[-1]) if values else ""
 
 
+def listening_host(argv: t.Sequence[str]) -> str:
+    """Return the name or address on which an orchestrator listens. Loopback stands for all addresses."""
+    host = _last_option(argv, "--host")
+    return _WILDCARD_HOSTS.get(host, host)
+
+
 def local_host(argv: t.Sequence[str]) -> str:
     """Return the IP address at which an orchestrator with this command line can be reached from its own node."""
-    host = _last_option(argv, "--host")
+    host = listening_host(argv)
+    if host in _WILDCARD_HOSTS.values():
+        return host
     try:
-        return _WILDCARD_HOSTS.get(host) or str(socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)[0][4][0])
+        return str(socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)[0][4][0])
     except (OSError, UnicodeError):
         return LOOPBACK
 

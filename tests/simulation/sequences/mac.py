@@ -12,7 +12,12 @@ import shutil
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _mac_code, _mac_restart
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _local_logs, _local_mac, _local_processes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import (
+    _local_agents,
+    _local_logs,
+    _local_mac,
+    _local_processes,
+)
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
 
 ARGUMENTS = ["/usr/bin/python3", "scripts/p2p_orchestrator.py", "--node-id", MAC]
@@ -52,11 +57,6 @@ class Mac:
         self.cluster.mac_is_up, self.variables, self.pid = False, None, None
         self.cluster.sleep(STOP_SECONDS)
 
-    def kickstart(self):
-        self.cluster.mac_is_up = False
-        self.cluster.sleep(STOP_SECONDS)
-        self._start()
-
     def _start(self):
         cluster = self.cluster
         self.pid, self.started, self.commit, self.jobs = next(cluster.pids), cluster.now, self.head, []
@@ -73,6 +73,7 @@ class Mac:
         return [_local_processes.Process(pid, parent, seconds, line) for pid, parent, line in lines]
 
     def _checkout(self, folder, commit, _revision):
+        commit = self.head if commit == "HEAD" else commit
         # A commit ends with its number.
         position = "same" if commit == self.head else "behind" if commit[-4:] > self.head[-4:] else "ahead"
         return _local_mac.Checkout(folder, self.head, "main", "main", self.has_edits, position)
@@ -82,7 +83,8 @@ class Mac:
         return [
             (os.path, "expanduser", lambda path: str(self.home) if path == "~" else expand(path)),
             (_launchd.Service, "status", lambda _service: self._status()),
-            (_launchd.Service, "restart", lambda _service: self.kickstart()),
+            (_launchd.Service, "enable", lambda _service: None),
+            (_local_agents, "validate", lambda _agent: None),
             (_launchd.Service, "unload", lambda _service: self.unload()),
             (_launchd.Service, "load", lambda _service: self.load()),
             (_local_logs, "read", lambda _home: {MAC: LocalLog(self.cluster.now, is_running=bool(self.pid))}),

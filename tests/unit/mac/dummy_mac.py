@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A home folder with a checkout, and a launchd agent whose orchestrator is slow to stop.
 
-`launchctl` is the stand-in, unless REAL_LAUNCHD is set. The workflow's job on macOS sets it.
+`launchctl` is the stand-in, unless REAL_LAUNCHD is set. The workflow's job on macOS sets it, and also
+MAC_ADDRESS, because macOS treats loopback differently from the addresses that a real Mac has in the hosts file.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
 
 STAND_IN = pathlib.Path(__file__).resolve().parents[2] / "fixtures/fieldlike/macos.py"
 IS_REAL = bool(os.environ.get("REAL_LAUNCHD"))
+ADDRESS = os.environ.get("MAC_ADDRESS") or "127.0.0.1"
 TOKEN, VARIABLE = "a-secret-of-the-cluster", "RINGRIFT_IS_COORDINATOR"
 # Like RingRift's, it leads if its hosts file or its variable says so at its start, and remembers that until a reset.
 ORCHESTRATOR = """

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _schedule
 from ansible_collections.ringrift.p2p.tests.unit import chat
+from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import ADDRESS
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
@@ -44,7 +45,7 @@ def sample_round(mac_name, second):
 def nodes(mac, tmp_path):
     nodes = fake_nodes.Nodes(tmp_path / "nodes", 3)
     with open(nodes.folder / "inventory/distributed_hosts.yaml", "a", encoding="utf-8") as hosts_file:
-        hosts_file.write(f"  {mac.name}:\n    ssh_host: 127.0.0.1\n    p2p_port: {mac.port}\n")
+        hosts_file.write(f"  {mac.name}:\n    ssh_host: {ADDRESS}\n    p2p_port: {mac.port}\n")
     nodes.says("restart_lease", {"held": True, "decision": "acquire"})
     nodes.says("cluster_health", {"rounds": [sample_round(mac.name, second) for second in range(4)]})
     return nodes

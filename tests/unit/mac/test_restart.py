@@ -10,6 +10,7 @@ import pathlib
 import plistlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -53,11 +54,11 @@ def observe(mac, address="127.0.0.1", name=None, commit=None):
     return _local_mac.observe(host, commit, "main")
 
 
-def test_a_restart_only_kickstarts_an_unchanged_agent(mac):
+def test_a_restart_loads_the_agent_again_and_leaves_its_file(mac):
     before, plist = mac.log_in(), mac.plist.read_bytes()
     assert not restart(mac).get("failed")
     assert mac.health()["pid"] != before
-    assert mac.calls() == ["kickstart"]
+    assert mac.calls()[:4] == ["enable", "bootout", "enable", "bootstrap"]
     assert mac.plist.read_bytes() == plist
 
 
@@ -73,13 +74,73 @@ def test_an_agent_that_the_operator_has_edited_is_reloaded(mac):
     assert mac.service.status().environment["RINGRIFT_CLUSTER_HEALING_ENABLED"] == "0"
 
 
+def edit_agent(mac, **keys):
+    mac.plist.write_bytes(plistlib.dumps({**plistlib.loads(mac.plist.read_bytes()), **keys}))
+
+
+def test_a_corrected_agent_starts_although_the_loaded_one_has_no_process(mac):
+    edit_agent(mac, ProgramArguments=["/gone/python3"])
+    mac.service.load()
+    mac.write_agent()
+    assert not restart(mac).get("failed")
+    assert mac.health()["role"] == "leader"
+
+
+@pytest.mark.parametrize("is_loaded", [True, False])
+def test_a_disabled_agent_is_enabled(mac, is_loaded):
+    before = mac.log_in() if is_loaded else None
+    subprocess.run(["launchctl", "disable", f"gui/{os.getuid()}/{mac.service.label}"], check=True)
+    assert not restart(mac).get("failed")
+    assert mac.health()["pid"] != before
+
+
+@pytest.mark.parametrize(
+    ("damage", "reason"),
+    [
+        (lambda mac: mac.plist.write_text(mac.plist.read_text().replace("</array>", "")), "does not parse"),
+        (lambda mac: edit_agent(mac, Program="/gone/python3"), "/gone/python3, which is missing"),
+        (lambda mac: edit_agent(mac, WorkingDirectory="/gone"), "WorkingDirectory /gone"),
+        (lambda mac: mac.plist.chmod(0o666), "others can write"),
+    ],
+)
+def test_an_agent_that_would_not_load_is_named_and_nothing_is_unloaded(mac, damage, reason):
+    before = mac.log_in()
+    damage(mac)
+    message = restart(mac)["msg"]
+    assert reason in message
+    assert str(mac.plist) in message
+    assert (mac.health()["pid"], mac.calls()) == (before, [])
+
+
+def test_a_comment_that_only_apples_parser_accepts_is_read(mac):
+    mac.plist.write_text(mac.plist.read_text().replace("<dict>", "<dict><!-- no --peers -->", 1))
+    assert not restart(mac, leader="hetzner-1").get("failed")
+    assert mac.health()["role"] == "follower"
+
+
+@pytest.mark.parametrize("verb", ["print", "enable"])
+def test_an_error_of_launchctl_is_quoted_and_nothing_is_unloaded(mac, verb):
+    before = mac.log_in()
+    mac.before_each_call(f'[ $1 != {verb} ] || {{ echo "Domain does not support specified action" >&2; exit 125; }}')
+    assert "exited with 125: Domain does not support" in restart(mac)["msg"]
+    assert mac.health()["pid"] == before
+    assert "bootout" not in mac.calls()
+
+
+def test_the_mac_is_observed_without_the_resolver(mac, monkeypatch):
+    before = mac.log_in()
+    edit_agent(mac, ProgramArguments=[*_local_mac.agent_of(mac.name).words, "--host", "127.0.0.1"])
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: pytest.fail("this can crash a forked process"))
+    assert observe(mac, address="localhost").pid == before
+    assert _local_mac.request(_local_mac.agent_of(mac.name), mac.port, "/health")["pid"] == before
+
+
 def test_a_second_leader_steps_down_and_can_lead_again(mac):
     mac.write_agent(**{VARIABLE: "true"})
     mac.log_in()
     plist = mac.plist.read_bytes()
     assert not restart(mac, leader="hetzner-1").get("failed")
     assert (mac.health()["role"], mac.variable()) == ("follower", "")
-    assert mac.calls()[:2] == ["bootout", "bootstrap"]
     assert pathlib.Path(f"{mac.plist}.run~").read_bytes() == plist
     assert mac.plist.stat().st_mode & 0o777 == 0o600
     assert (mac.hosts_file.read_text(), mac.hosts_file.stat().st_mtime) == ("preferred_leader: hetzner-1\n", MODIFIED)
@@ -253,6 +314,7 @@ def test_only_what_a_restart_kills_is_a_job():
             (11, 10, 800, f"{python} scripts/run_gpu_selfplay.py"),
             (12, 11, 800, f"{python} -c from multiprocessing.spawn import spawn_main"),
             (13, 10, 20, "rsync -a models node:models"),
+            (15, 10, 2, f"{python} /opt/homebrew/bin/aws s3 cp data/training/a.npz s3://bucket/"),
             (14, 10, 60, "/usr/bin/sqlite3 games.db vacuum"),
             (20, 1, 700, f"{python} scripts/train.py"),
             (21, 1, 5, f"{python} /Users/ada/bin/ansible-playbook update.yml -e p2p_busy=keep_trainings"),

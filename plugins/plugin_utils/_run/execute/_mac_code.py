@@ -9,12 +9,10 @@ import os
 
 from ....module_utils._node import command, secrets
 from ..inputs import _local_mac
-from ..inputs._local_agents import Agent
+from ..inputs._local_agents import LAUNCHD_PATH, Agent
 from ..inputs._local_mac import Checkout, git
 
 IMPORT_TIMEOUT = 180.0
-# The PATH that launchd gives an agent.
-LAUNCHD_PATH = "/usr/bin:/bin:/usr/sbin:/sbin"
 # A script without the guard `if __name__ == "__main__"` would start a server, so only its imports run.
 _IMPORT_PROGRAM = """
 import ast, os, runpy, sys

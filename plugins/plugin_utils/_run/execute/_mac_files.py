@@ -14,7 +14,7 @@ from ....module_utils._node import files, hosts_digest
 from ....module_utils._starts.environment_files import is_true
 from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from ..._base import _regular_file
-from ..inputs._local_agents import Agent
+from ..inputs._local_agents import Agent, load_plist
 
 
 class Edit(t.NamedTuple):
@@ -33,7 +33,7 @@ def role_edit(agent: Agent, leads: bool) -> Edit | None:
     # still lets the Mac's role in the hosts file keep heavy work off it.
     if (current is None or is_true(current)) if leads else (current is not None and not is_true(current)):
         return None
-    plist, value = plistlib.loads(agent.content), "true" if leads else ""
+    plist, value = load_plist(agent.content), "true" if leads else ""
     plist.setdefault("EnvironmentVariables", {})[COORDINATOR_VARIABLE] = value
     kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
     description = f"{'set' if leads else 'cleared'} {COORDINATOR_VARIABLE} in {os.path.basename(agent.service.path)}"

@@ -23,8 +23,6 @@ from ....module_utils._cluster.view import Json
 from ....module_utils._node import files
 from ....module_utils._service.busy import BusyPolicy
 from ....module_utils._starts import invocation, tokens
-from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
-from ..._base import _launchd
 from ..._report._run_types import MacPlan
 from .._types import MacResult
 from ..evaluate import _mac_plan
@@ -94,7 +92,7 @@ class _Restart:
     def __init__(self, order: Order, done: list[str]) -> None:
         self.order, self.plan, self.name, self.done = order, order["plan"], order["name"], done
         self.agent = _local_mac.agent_of(self.name)
-        self.watchdogs = _local_agents.read(os.path.expanduser("~"), _local_agents.WATCHDOG)[0]
+        self.watchdogs, self.watchdog_error = _local_agents.read(os.path.expanduser("~"), _local_agents.WATCHDOG)
         # The checkout before this run's fast-forward, and the files that it has replaced.
         self.moved: _local_mac.Checkout | None = None
         self.edits: list[_mac_files.Edit] = []
@@ -133,12 +131,23 @@ class _Restart:
         return {"changed": True, "done": self.done}
 
     def planned_edits(self) -> list[_mac_files.Edit]:
-        """Return the edits that give the Mac the cluster's hosts file and its role."""
+        """Return the edits that give the Mac the cluster's hosts file and its role.
+
+        Raises OSError if an agent that has to be unloaded could not be loaded again.
+        """
+        if self.watchdog_error and self.plan["leader"] and not self._leads():
+            raise OSError(f"{self.watchdog_error}. That agent may start a second leader, so correct or remove it")
         path, modified = _local_mac.hosts_file_of(self.agent), self.plan["hosts_source"]["modified"]
         edits = [_mac_files.hosts_edit(path, self.order["hosts_content"], modified)]
         if self.plan["leader"]:
             edits += [_mac_files.role_edit(agent, self._leads()) for agent in (self.agent, *self.watchdogs)]
-        return list(filter(None, edits))
+        needed = list(filter(None, edits))
+        for agent in (self.agent, *self._reloaded_watchdogs(needed)):
+            _local_agents.validate(agent)
+        return needed
+
+    def _reloaded_watchdogs(self, edits: t.Sequence[_mac_files.Edit]) -> list[Agent]:
+        return [watchdog for watchdog in self.watchdogs if _is_edited(watchdog, edits) and watchdog.service.status()]
 
     def _leads(self) -> bool:
         return self.plan["leader"] == self.name
@@ -149,7 +158,7 @@ class _Restart:
 
     def _stopped_pids(self, edits: t.Sequence[_mac_files.Edit]) -> list[int]:
         """Return the processes of the agents that stop. A watchdog runs self-play while no orchestrator responds."""
-        agents = [self.agent, *(watchdog for watchdog in self.watchdogs if _is_edited(watchdog, edits))]
+        agents = [self.agent, *self._reloaded_watchdogs(edits)]
         return [status.pid for agent in agents if (status := agent.service.status()) and status.pid]
 
     # --- launchd ---
@@ -159,15 +168,13 @@ class _Restart:
         logs = {path: _size(path) for path in (self.agent.errors, self.agent.output) if path}
         former, began = self._pid(), time.monotonic()
         # A watchdog that is reloaded first starts no orchestrator in the former role.
-        for watchdog in self.watchdogs:
-            if _is_edited(watchdog, self.edits) and watchdog.service.status():
-                _reload(watchdog.service)
-        status = self.agent.service.status()
+        for watchdog in self._reloaded_watchdogs(self.edits):
+            watchdog.service.reload()
+        if self.agent.service.status():
+            # A label that can't be enabled would not load again.
+            self.agent.service.enable()
         self.has_stopped = True
-        if status is None or _is_edited(self.agent, self.edits) or _is_outdated(self.agent, status):
-            _reload(self.agent.service)
-        else:
-            self.agent.service.restart()
+        self.agent.service.reload()
         try:
             self._await_process(former, began, stable_for, checks_role)
         except OSError as exc:
@@ -215,11 +222,17 @@ class _Restart:
 
     # --- failures ---
 
+    def _is_loaded(self) -> bool:
+        """Return whether the agent is known to be loaded."""
+        with contextlib.suppress(OSError):
+            return self.agent.service.status() is not None
+        return False
+
     def _undo(self) -> list[str]:
         """Undo the fast-forward, and the edits that must not stay. Return a clause for each."""
         undone = []
         # Otherwise, the former role would make the Mac a second leader or keep it from leading.
-        if self.edits and (self.plan["hands_over"] or not self.has_stopped or self.agent.service.status() is None):
+        if self.edits and (self.plan["hands_over"] or not self.has_stopped or not self._is_loaded()):
             for edit in self.edits:
                 _mac_files.revert(edit, self.order["run_id"])
             undone.append("its files were restored")
@@ -237,14 +250,13 @@ class _Restart:
         try:
             if not self.has_stopped:
                 clauses.append("its orchestrator was not stopped")
-            elif clauses or self.agent.service.status() is None:
+            elif clauses or not self._is_loaded():
                 self._start(0.0, checks_role=False)
                 clauses.append("its orchestrator runs again")
             else:
                 clauses.append("its agent is loaded")
         except OSError as exc:
-            is_loaded = self.agent.service.status() is not None
-            state = "its agent is loaded" if is_loaded else "its agent is not loaded. Log in at the Mac's screen"
+            state = "its agent is loaded" if self._is_loaded() else "its agent may not be loaded. Log in at its screen"
             clauses.append(f"it did not start again ({exc}); {state}")
         if self.has_stopped:
             self.done.append("tried to restart the orchestrator")
@@ -254,27 +266,6 @@ class _Restart:
 
 def _is_edited(agent: Agent, edits: t.Iterable[_mac_files.Edit]) -> bool:
     return any(edit.path == os.path.realpath(agent.service.path) for edit in edits)
-
-
-def _reload(service: _launchd.Service) -> None:
-    """Load the agent's file again. The load is tried even if the wait for its process has timed out."""
-    try:
-        if service.status():
-            service.unload()
-    finally:
-        service.load()
-    if (status := service.status()) and status.pid is None:
-        service.start()
-
-
-def _is_outdated(agent: Agent, status: _launchd.Status) -> bool:
-    """Return whether the agent's file has changed since launchd has read it."""
-    loaded = status.environment
-    names = {COORDINATOR_VARIABLE, *(name for name, value in agent.environment.items() if value.isalnum())}
-    if loaded is not None and any(loaded.get(name, "") != agent.environment.get(name, "") for name in names):
-        return True
-    process = _local_processes.family(status.pid, _local_processes.listing())[:1]
-    return bool(process) and os.path.getmtime(agent.service.path) > time.time() - process[0].seconds + 1
 
 
 def _is_younger(health: Json, seconds: float) -> bool:

@@ -62,9 +62,15 @@ class Agent:
         """Return whether launchd knows the agent."""
         return self._service.status() is not None
 
+    def enable(self) -> None:
+        """Enable the label. A disabled agent stays loaded, but only until the next login."""
+        self._service.enable()
+
     def replace(self, content: bytes) -> None:
         """Install and load this content. If launchd refuses it, restore the previous agent."""
         if self.is_loaded():
+            if content:
+                self.enable()
             self._service.unload()
         try:
             self._load(content)

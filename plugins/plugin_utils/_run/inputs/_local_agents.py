@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import fnmatch
 import os
 import plistlib
+import re
 import shlex
+import shutil
+import stat
 import typing as t
 from xml.parsers.expat import ExpatError
 
@@ -20,6 +22,9 @@ from ..._base import _launchd, _regular_file
 FOLDER, ORCHESTRATORS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
 # This agent starts an orchestrator of its own when none responds.
 WATCHDOG = "com.ringrift.resilience.plist"
+# The PATH that launchd gives an agent.
+LAUNCHD_PATH = "/usr/bin:/bin:/usr/sbin:/sbin"
+_CDATA_OR_COMMENT = re.compile(rb"(<!\[CDATA\[.*?\]\]>)|<!--.*?-->", re.DOTALL)
 
 
 class Agent(t.NamedTuple):
@@ -27,6 +32,8 @@ class Agent(t.NamedTuple):
 
     service: _launchd.Service
     content: bytes
+    # The program that launchd runs, and the words of its command line.
+    executable: str
     words: list[str]
     environment: dict[str, str]
     folder: str
@@ -58,7 +65,9 @@ def read(home: str, pattern: str = ORCHESTRATORS) -> tuple[list[Agent], str | No
     """Return the valid agents whose files match the pattern, and why another one could not be read."""
     folder, agents, error = os.path.join(home, FOLDER), [], None
     try:
-        names = fnmatch.filter(os.listdir(folder), pattern) if os.path.isdir(folder) else []
+        names = fnmatch.filter(os.listdir(folder), pattern)
+    except (FileNotFoundError, NotADirectoryError):
+        return [], None
     except OSError as exc:
         return [], f"cannot look for its agent in {folder}: {exc.strerror}"
     for path in sorted(os.path.join(folder, name) for name in names):
@@ -69,15 +78,40 @@ def read(home: str, pattern: str = ORCHESTRATORS) -> tuple[list[Agent], str | No
         except OSError as exc:
             error = f"cannot read {path}, which may name its log: {exc.strerror}"
             continue
-        # launchd starts nothing from a malformed file either.
-        with contextlib.suppress(ValueError, ExpatError, LookupError, TypeError, AttributeError):
+        try:
             agents.append(_parse(path, content))
+        except (ValueError, ExpatError) as exc:
+            error = f"{path} does not parse: {exc}"
+        except (LookupError, TypeError, AttributeError):
+            error = f"{path} is no valid agent: check its ProgramArguments and EnvironmentVariables"
     return agents, error
 
 
+def load_plist(content: bytes) -> t.Any:
+    """Parse a property list. Unlike Python's parser, Apple's allows `--` in a comment, and blank lines at the start."""
+    if not content.startswith(b"bplist"):
+        # The line breaks stay, so that an error has the right line number.
+        content = _CDATA_OR_COMMENT.sub(lambda match: match[1] or b"\n" * match[0].count(b"\n"), content).lstrip()
+    return plistlib.loads(content)
+
+
+def validate(agent: Agent) -> None:
+    """Raise OSError if launchd would refuse the agent's file, or could not run its program."""
+    path, metadata = agent.service.path, os.stat(agent.service.path)
+    if metadata.st_mode & (stat.S_IWGRP | stat.S_IWOTH):
+        raise OSError(f"launchd refuses {path}, because others can write to it. Run `chmod go-w {shlex.quote(path)}`")
+    if not load_plist(agent.content).get("Label"):
+        raise OSError(f"{path} has no Label. Correct the file")
+    if not os.path.isdir(agent.folder):
+        raise OSError(f"{path} has the WorkingDirectory {agent.folder}, which does not exist. Correct the file")
+    program = os.path.join(agent.folder, agent.executable) if "/" in agent.executable else agent.executable
+    if not shutil.which(program, path=os.pathsep.join([LAUNCHD_PATH, agent.environment.get("PATH", "")])):
+        raise OSError(f"{path} runs {agent.executable}, which is missing or not executable. Correct the file")
+
+
 def _parse(path: str, content: bytes) -> Agent:
-    plist = plistlib.loads(content)
-    arguments, folder = plist["ProgramArguments"], plist.get("WorkingDirectory", "/")
+    plist = load_plist(content)
+    arguments, folder = plist.get("ProgramArguments") or [plist["Program"]], plist.get("WorkingDirectory", "/")
     words = [argument.strip() for argument in arguments]
     if any(map(command.is_shell, words)):
         # One argument may be a whole command line for a shell.
@@ -89,6 +123,7 @@ def _parse(path: str, content: bytes) -> Agent:
     return Agent(
         service,
         content,
+        plist.get("Program") or arguments[0],
         words,
         environment,
         folder,

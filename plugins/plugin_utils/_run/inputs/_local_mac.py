@@ -9,7 +9,6 @@ import contextlib
 import ipaddress
 import os
 import re
-import socket
 import time
 import typing as t
 
@@ -19,6 +18,7 @@ from ....module_utils._node import command, secrets
 from ....module_utils._node.address import join_host_port
 from ....module_utils._service.busy import HarmedWork
 from ....module_utils._starts import invocation
+from ..._base import _resolver
 from ..._base._host import Host
 from . import _local_agents, _local_processes
 from ._local_agents import Agent
@@ -109,7 +109,10 @@ def agent_of(name: str) -> Agent:
     agents, error = _local_agents.read(os.path.expanduser("~"))
     matching = [agent for agent in agents if agent.node == name]
     if not matching:
-        raise Elsewhere(error or f"no agent in ~/{_local_agents.FOLDER} runs an orchestrator with that name")
+        if error:
+            # That file may be the node's agent.
+            raise OSError(error)
+        raise Elsewhere(f"no agent in ~/{_local_agents.FOLDER} runs an orchestrator with that name")
     if len(matching) > 1:
         # RingRift's two installers write different files.
         loaded = [agent for agent in matching if agent.service.status()]
@@ -123,10 +126,7 @@ def agent_of(name: str) -> Agent:
 def _require_own_address(host: Host) -> None:
     """Raise Elsewhere unless an address of the entry belongs to this machine. An agent may have been copied."""
     names = list(dict.fromkeys(filter(None, (host["tailscale_address"], host["ssh_host"]))))
-    addresses: list[str] = []
-    for name in names:
-        with contextlib.suppress(OSError, UnicodeError):
-            addresses += [str(found[4][0]) for found in socket.getaddrinfo(name, None)]
+    addresses = [address for name in names for address in _resolver.addresses_of(name)]
     # Every machine has a loopback address, so that only counts if the entry has no other.
     telling = [address for address in addresses if not ipaddress.ip_address(address).is_loopback]
     if any(http.is_own(join_host_port(address, host["port"])) for address in telling or addresses):
@@ -144,7 +144,8 @@ def hosts_file_of(agent: Agent) -> str:
 def address_of(agent: Agent, default_port: int) -> str:
     """Return the address at which this machine reaches the agent's orchestrator."""
     port = invocation.parse_options(agent.words)["port"] or default_port
-    return join_host_port(command.local_host(agent.words), port)
+    addresses = _resolver.addresses_of(command.listening_host(agent.words))
+    return join_host_port(next(iter(addresses), command.LOOPBACK), port)
 
 
 def request(agent: Agent, default_port: int, path: str) -> Json | None:

@@ -69,7 +69,10 @@ def _kind(process: Process, is_descendant: bool) -> JobKind | None:
     script = os.path.basename(command.script_of(argv)[1] or "")
     if command.is_listed_orchestrator(process.line) or script.startswith("ansible"):
         return None
-    if job_processes.is_helper(words, None, process.seconds) or job_processes.only_runs_commands(words, None):
+    readings = (words, argv)
+    if any(job_processes.is_helper(reading, None, process.seconds) for reading in readings):
+        return None
+    if job_processes.only_runs_commands(words, None):
         return None
     kind = job_processes.kind_of(argv)
     if kind == "selfplay" and job_processes.may_train(argv):

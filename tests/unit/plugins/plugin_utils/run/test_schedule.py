@@ -22,9 +22,11 @@ COMMAND = "cd /x && ansible-playbook ringrift.p2p.diagnose"
 LAUNCHCTL = """cd "$(dirname "$0")"
 busy=$(cat busy 2>/dev/null || echo 0); [ "$busy" = 0 ] || echo $((busy - 1)) >busy
 case $1 in
-print) [ -e loaded ] || [ "$busy" != 0 ];;
+print) [ -e loaded ] || [ "$busy" != 0 ] || exit 113;;
+enable) rm -f disabled;;
 bootout) [ ! -e loaded ] || { rm loaded; echo 3 >busy; };;
-bootstrap) if [ "$busy" != 0 ] || grep -q REFUSED "$3"; then echo "Bootstrap failed: 5" >&2; exit 5; fi
+bootstrap) if [ "$busy" != 0 ] || [ -e disabled ] || grep -q REFUSED "$3"; then
+  echo "Bootstrap failed: 5" >&2; exit 5; fi
   cp "$3" loaded;;
 esac"""
 
@@ -91,6 +93,7 @@ def test_an_agent_stays_loaded_when_launchd_is_slow_or_refuses(tmp_path, monkeyp
     monkeypatch.setattr(time, "sleep", lambda _seconds: None)
     program(tmp_path / "launchctl", LAUNCHCTL)
     for content in (b"first", b"second"):
+        (tmp_path / "disabled").touch()
         _schedulers.Agent(controller(tmp_path)).replace(content)
     with pytest.raises(OSError, match="Bootstrap failed: 5. The previous check stays"):
         _schedulers.Agent(controller(tmp_path)).replace(b"REFUSED")
