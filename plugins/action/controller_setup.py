@@ -9,11 +9,13 @@ import os
 
 from ansible.errors import AnsibleActionFail
 
+from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.evaluate import _removal
 from ..plugin_utils._run.execute import _finalize, _fulfilment, _setup
 from ..plugin_utils._run.execute._node_action import module_caller
-from ..plugin_utils._run.inputs import _task_context
+from ..plugin_utils._run.inputs import _inputs, _task_context
 
 
 class ActionModule(_task_context.RunAction):
@@ -48,10 +50,14 @@ class ActionModule(_task_context.RunAction):
 
     def _unschedule(self, state: RunState, task_vars: Variables) -> ActionResult:
         """Remove the scheduled check, once no node of the cluster has the collection any more."""
-        gone = _fulfilment.uninstalled_nodes(state)
+        gone, source = _fulfilment.uninstalled_nodes(state), _task_context.hosts_file_path(self, task_vars)
+        cluster = _inputs.read_cluster(_regular_file.read(source), source, state.setup["settings"])
+        notes = _removal.notes(_removal.not_contacted(cluster, state.setup["scope"]))
         if not set(task_vars["groups"]["p2p"]) <= set(gone):
-            return {"changed": False, "notes": ["The scheduled check stays while other nodes have the collection."]}
+            notes.append("The scheduled check stays while other nodes have the collection.")
+            return {"changed": False, "notes": notes}
         result = module_caller(self, task_vars)("check_schedule", {"remove": True}, self._task.check_mode)
         if result.get("failed"):
             raise AnsibleActionFail(f"The scheduled check could not be removed: {result.get('msg')}")
-        return {"changed": result["changed"], "done": ["removed the scheduled check"] if result["changed"] else []}
+        done = ["removed the scheduled check"] if result["changed"] else []
+        return {"changed": result["changed"], "done": done, "notes": notes}

@@ -30,6 +30,7 @@ from ..plugin_utils._run.evaluate import (
     _evaluation,
     _mac_plan,
     _recovery,
+    _removal,
     _rollback,
     _rollback_text,
     _run_plan,
@@ -220,7 +221,10 @@ class _Check:
             hosts_backup=_regular_file.read(backup).decode("utf-8") if backup else None,
             undoes_all_runs=requested_run == _rollback.ALL_RUNS,
         )
-        run_plan = _rollback.with_rollback(self._evaluate(inputs), rollback)
+        run_plan = self._evaluate(inputs)
+        if is_uninstall:
+            run_plan = _removal.without_second_leaders(run_plan, rollback.previews, observations)
+        run_plan = _rollback.with_rollback(run_plan, rollback)
         if started and not run_plan.get("refusals"):
             run_plan["undoes"] = rollback.run
         if (run_plan["act"] or started) and not self.action._task.check_mode:
@@ -308,9 +312,13 @@ class _Check:
 
         file = _secrets_file.SecretsFile(setup["settings"], self.source, action._loader)
         run_plan = _secrets_file.evaluate_with_secrets(file, setup, self.observed, evaluate, self.is_first, is_applied)
-        if inputs.early or not _mac_check.applies(state):
+        may_change_mac = _mac_check.applies(state, run_plan, inputs.final)
+        if inputs.early or not (may_change_mac or _mac_check.advises_update(run_plan)):
             return run_plan
         facts = survey(self.text, self.source, settings, run_plan.get("selected", setup["scope"]), inputs)
+        run_plan = _mac_check.with_checkout_advice(run_plan, facts)
+        if not may_change_mac:
+            return run_plan
         run_plan = _run_plan.without_work(run_plan) if keeps_nodes else run_plan
         return _mac_check.with_macs(run_plan, facts, state, limit)
 

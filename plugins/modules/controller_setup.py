@@ -29,8 +29,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 notes:
-  description: Why the scheduled check stays.
+  description: Which nodes keep the collection, and why the scheduled check stays.
   type: list
   elements: str
-  returned: if it stays
+  returned: for C(uninstall)
 """

@@ -21,6 +21,8 @@ from .storage import Storage
 
 _LEADERSHIP_VARIABLES = ("RINGRIFT_IS_COORDINATOR", "RINGRIFT_RAFT_ENABLED")
 _SETS_COORDINATOR = re.compile(r"""^[^#\n]*\bRINGRIFT_IS_COORDINATOR=["']?(true|1|yes)\b""", re.I | re.M)
+_COORDINATOR_LINE = re.compile(r"""^[ \t]*(export +|Environment=)?["']?RINGRIFT_IS_COORDINATOR=\S*[ \t]*$\n?""", re.M)
+_COORDINATOR_VALUE = re.compile(r"""(\bRINGRIFT_IS_COORDINATOR=["']?)(?i:true|1|yes)\b""")
 # A node adopts a peer's hosts file if that is more than 60 seconds newer than its own.
 _GOSSIP_SECONDS = 61.0
 # The `argument_spec` of a `HostsFileRequest`.
@@ -59,6 +61,7 @@ class RestoredSettings(t.TypedDict):
     variables: dict[str, str] | None
     # This is true if one of the node's own files gets a line back that sets the coordinator variable.
     sets_coordinator: bool
+    coordinator_files: list[str]
     # This is the commit to which the checkout is moved, or None if it stays.
     revision: str | None
 
@@ -69,7 +72,7 @@ def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
     hosts_text = next((text for path, text in texts.items() if path.endswith(HOSTS_FILE_SUFFIX)), None)
     settings = texts[SETTINGS] if SETTINGS in texts else files.Files().text(SETTINGS)
     variables = as_environment(parse_environment_file(settings or ""))
-    own_files = [text for path, text in texts.items() if not os.path.basename(path).startswith(".env")]
+    coordinator_files = sorted(path for path, text in texts.items() if _sets_coordinator(path, text))
     return {
         "hosts_file": hosts_text is not None,
         "revision": next((state["revision"] for state in restored.values() if state["kind"] == "checkout"), None),
@@ -77,8 +80,31 @@ def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
         "variables": None
         if settings is None
         else {name: variables[name] for name in _LEADERSHIP_VARIABLES if name in variables},
-        "sets_coordinator": any(_SETS_COORDINATOR.search(text or "") for text in own_files),
+        "sets_coordinator": bool(coordinator_files),
+        "coordinator_files": coordinator_files,
     }
+
+
+def _sets_coordinator(path: str, text: str | None) -> bool:
+    return not os.path.basename(path).startswith(".env") and bool(_SETS_COORDINATOR.search(text or ""))
+
+
+def without_deleted_coordinator(restored: PathStates, storage: Storage) -> PathStates:
+    """Return the states to restore, but don't write the coordinator variable into a file that no longer mentions it.
+
+    The operator deletes such a line to keep the node from leading after a removal, and the old copy would undo that.
+    """
+    states = dict(restored)
+    for path, state in restored.items():
+        try:
+            text = _text(state, storage) or ""
+        except OSError:
+            # The check of the restored states reports a missing copy.
+            continue
+        if _sets_coordinator(path, text) and not _COORDINATOR_VALUE.search(files.Files().text(path) or ""):
+            text = _COORDINATOR_VALUE.sub(r"\1", _COORDINATOR_LINE.sub("", text))
+            states[path] = {**state, "sha256": storage.remember(text.encode("utf-8", "surrogateescape"))}
+    return states
 
 
 def requested_state(request: HostsFileRequest, own: PathState, storage: Storage) -> PathState:

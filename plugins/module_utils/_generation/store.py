@@ -130,7 +130,12 @@ class Store:
 
         def plan(old_history: History) -> Transition | None:
             step = history.plan_rollback(old_history, generation, False, run)
-            return step._replace(states=restored_state.without(step.states, retain)) if step else None
+            if step is None:
+                return None
+            states = restored_state.without(step.states, retain)
+            if "hosts_file" in retain:
+                states = restored_state.without_deleted_coordinator(states, self.storage)
+            return step._replace(states=states)
 
         return self._apply_transition(check, plan, hosts_file=hosts_file)
 

@@ -10,6 +10,8 @@ import typing as t
 
 from .._generation import store
 from .._node import launch
+from .._starts.environment_files import is_true
+from .._starts.mechanisms import COORDINATOR_VARIABLE
 from . import local_processes
 from .gate_context import POLL, Context
 from .gate_start import Start
@@ -115,7 +117,7 @@ class RestoringStart(Start):
         if not self.node.inspect()[1]:
             # The command that ran until now is the last resort.
             self._launch(
-                recorded
+                (recorded and self._in_present_role(recorded))
                 or (
                     self.node.progress.previous
                     and launch.without_variable(self.node.progress.previous, local_processes.GENERATION)
@@ -123,6 +125,15 @@ class RestoringStart(Start):
             )
         if self._must_respond:
             self._wait_for_response(began)
+
+    def _in_present_role(self, recorded: launch.Launch) -> launch.Launch:
+        """Return the recorded command. If the hosts file is retained, it does not make a follower lead again."""
+        options, previous = self.node.parameters["restore"], self.node.progress.previous
+        keeps_role = options and "hosts_file" in (options.get("retain") or ())
+        is_coordinator = previous and is_true(launch.environment(previous).get(COORDINATOR_VARIABLE))
+        return (
+            launch.without_variable(recorded, COORDINATOR_VARIABLE) if keeps_role and not is_coordinator else recorded
+        )
 
     def _restore_watchdogs(self, only_supervisors: bool) -> bool:
         """Restore watchdogs, and return whether there were any. One that fails keeps its record for a later run."""

@@ -32,6 +32,9 @@ def status(report: Report) -> ResultStatus:
     has_remaining = "progress" in run and run["progress"]["remaining"]
     # A task also repairs its nodes, but only `setup` is asked to.
     includes_repair = run.get("task", "setup") == "setup"
+    # A removal may bring back a fault that no check could foresee.
+    if run.get("task") == "uninstall" and report["before"]["leader_agreed"] and not report["after"]["leader_agreed"]:
+        return "unfinished"
     return "unfinished" if has_remaining or (includes_repair and not report["reached"]) else "done"
 
 

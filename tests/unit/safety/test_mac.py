@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 
 import pytest
 
@@ -113,15 +114,14 @@ def test_a_released_playbook_never_changes_the_mac(operator, mac, line):
     assert outcome(run)[1] == (f"{UPDATE} -l {MAC}" if "update" in line else None), operator.transcript()
 
 
-def test_a_long_wait_never_restarts_the_mac(operator, mac):
+def test_a_long_wait_ends_with_the_update_of_the_mac(operator, mac):
     commit = operator.push()
     operator.start_training("lambda-3", 900)
     run = operator.type(f"{UPDATE} -e p2p_busy_wait=6h")
     assert operator.on(commit) == list(operator.nodes)
-    assert is_untouched(mac)
-    assert outcome(run) == ("unfinished", f"{UPDATE} -e orchestrator_revision={commit[:7]}"), operator.transcript()
-    assert outcome(operator.follow(run)) == ("done", None)
+    assert outcome(run) == ("done", None), operator.transcript()
     assert mac.commit == commit
+    assert mac.started > max(process.started for process in operator.cluster.starts)
 
 
 def test_a_commit_that_fails_on_a_node_never_reaches_the_mac(operator, mac):
@@ -162,8 +162,59 @@ def test_after_a_rollback_next_leads_to_the_nodes_commit(operator, mac):
     first = mac.head
     operator.push()
     undo, pid = operator.type(UPDATE).undo, mac.pid
-    assert outcome(operator.finish(undo))[1].endswith(f"switch --detach {first[:7]}"), operator.transcript()
+    assert outcome(operator.type(undo))[1].endswith(f"switch --detach {first[:7]}"), operator.transcript()
     assert mac.pid == pid
+    mac.head = first
+    assert outcome(operator.type(f"{UPDATE} -l {MAC}")) == ("done", None), operator.transcript()
+    assert mac.commit == first
+
+
+def keep_a_gpu_from_training(operator):
+    """Give a worker an entry that a repair corrects. The leader only reads that at its start."""
+    file = operator.cluster.hosts_file
+    before, entry = file.read_text().split("  lambda-3:\n")
+    entry = re.sub(r"role: .*\n", "role: coordinator\n", entry.replace("gpu: none", "gpu: H100", 1), count=1)
+    file.write_text(f"{before}  lambda-3:\n{entry}")
+    os.utime(file, (operator.cluster.now, operator.cluster.now))
+    operator.cluster.sleep(300)
+
+
+@pytest.mark.parametrize("preview", [False, True])
+def test_a_repair_that_needs_the_macs_restart_makes_it_last(operator, mac, preview):
+    keep_a_gpu_from_training(operator)
+    command = outcome(operator.type(f"{PLAY}stabilize.yml --check"))[1] if preview else f"{PLAY}stabilize.yml"
+    assert is_untouched(mac)
+    assert outcome(operator.type(command))[0] == "done", operator.transcript()
+    assert mac.started > max(process.started for process in operator.cluster.starts)
+    pid = mac.pid
+    assert not operator.type(f"{PLAY}stabilize.yml").report["changes"]
+    assert mac.pid == pid
+
+
+@pytest.mark.parametrize("change", ["has_edits", "head"])
+def test_a_repair_never_gives_the_mac_other_code_and_next_offers_the_restart(operator, mac, change):
+    setattr(mac, change, operator.push())
+    keep_a_gpu_from_training(operator)
+    pid = mac.pid
+    assert outcome(operator.type(f"{PLAY}stabilize.yml")) == ("unfinished", RESTART), operator.transcript()
+    assert mac.pid == pid
+
+
+@pytest.mark.parametrize(
+    "line", ["stabilize.yml -l lambda-3", "diagnose.yml", "plan.yml", "protect.yml", "rollback.yml", "uninstall.yml"]
+)
+def test_no_other_run_restarts_the_mac_for_a_repair(operator, mac, line):
+    keep_a_gpu_from_training(operator)
+    operator.type(PLAY + line)
+    assert is_untouched(mac)
+
+
+def test_a_repair_does_not_start_a_mac_that_is_down(operator, mac):
+    mac.unload()
+    operator.cluster.sleep(600)
+    keep_a_gpu_from_training(operator)
+    assert outcome(operator.type(f"{PLAY}stabilize.yml"))[1] == RESTART, operator.transcript()
+    assert mac.pid is None
 
 
 @pytest.mark.parametrize("is_running", [True, False])

@@ -17,6 +17,7 @@ from ..._base import _text
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
+from ..._node_files import _paths
 from ..._observation import _facts
 from .. import _commands
 from .._view import NodeView, for_each_node
@@ -36,7 +37,14 @@ def is_protected(observation: Observation) -> bool | None:
         return None
     # The collection's unit for the embedded orchestrator has systemd's watchdog instead of a keeper.
     has_watchdog = not _facts.is_upstream(observation) and observation["service"]["watchdog"]
-    return protection["keeper"] or protection["watcher"] or bool(has_watchdog and observation["running"]["generation"])
+    has_keeper = (protection["keeper"] or protection["watcher"]) and not _lacks_keeper_files(observation)
+    return has_keeper or bool(has_watchdog and observation["running"]["generation"])
+
+
+def _lacks_keeper_files(observation: Observation) -> bool:
+    """Return whether the keeper's program or its start script is gone. A keeper that still runs then soon exits."""
+    files = observation["files"]
+    return any(path in files and not files[path]["exists"] for path in (_paths.KEEPER, _paths.START))
 
 
 def outdated_programs(observation: Observation) -> list[t.Literal["keeper", "watcher"]]:

@@ -35,6 +35,8 @@ class RestoredLeadership(t.NamedTuple):
     coordinators: frozenset[str]
     # The nodes whose restored files were the cause of a second leader, each with that cause.
     second_leaders: dict[str, str]
+    # The nodes that have the coordinator variable afterwards.
+    with_variable: frozenset[str]
 
 
 def restored_leadership(
@@ -50,7 +52,9 @@ def restored_leadership(
     `leaders` lead now. `backup` is the operator's hosts file, if that is restored.
     """
     previews = {name: preview for name, preview in previews.items() if preview.get("previous") and name in observations}
-    with_variable = {name for name in previews if _has_variable_afterwards(previews[name], observations[name])}
+    with_variable = {
+        name for name in previews if _has_variable_afterwards(previews[name], observations[name], keeps_hosts_file)
+    }
     regaining = {name for name in with_variable if not _facts.coordinator_settings(observations[name])}
     losing = {name for name in previews.keys() - with_variable if _facts.coordinator_settings(observations[name])}
     sole_leaders = sorted(name for name in regaining if _was_healthy(previews[name]))
@@ -78,7 +82,7 @@ def restored_leadership(
         if name in previews and _enables_raft(previews[name], observations[name]):
             second_leaders.setdefault(name, "Raft would be enabled on it again")
     coordinators = (with_variable - regaining) | (regaining & {preferred, *sole_leaders})
-    return RestoredLeadership(preferred, frozenset(coordinators), second_leaders)
+    return RestoredLeadership(preferred, frozenset(coordinators), second_leaders, frozenset(with_variable))
 
 
 def blocked_nodes(
@@ -118,7 +122,7 @@ def effects(
     second_leaders = restarted & restored.second_leaders.keys()
     # If no other node will lead, the current leader keeps its forced-leader flag.
     is_replaced = bool(taking_over or second_leaders or leaders - restarted)
-    kept_variable = {name for name in second_leaders if _has_variable_afterwards(previews[name], observations[name])}
+    kept_variable = second_leaders & restored.with_variable
     return _leader_change.Effects(
         leader=restored.preferred or min(restored.coordinators, default=None),
         taking_over=frozenset(taking_over),
@@ -181,21 +185,35 @@ def _was_healthy(preview: ConfigResult) -> bool:
     return situation.get("leader_agreed") is True and situation.get("connected") is True
 
 
-def _has_variable_afterwards(preview: ConfigResult, observation: Observation) -> bool:
+def _has_variable_afterwards(preview: ConfigResult, observation: Observation, is_removal: bool) -> bool:
     restores = preview.get("restores")
     if not restores:
         return bool(_facts.coordinator_settings(observation))
     if restores["variables"] is not None:
         return is_true(restores["variables"].get(COORDINATOR_VARIABLE))
     stored = (preview.get("situation") or {}).get("coordinator")
-    if stored is not None:
-        return stored
-    # Earlier releases did not store it. The node's own files set the variable, even while managed ones override it.
-    return restores["sets_coordinator"] or any(
-        is_true(setting["value"]) and setting["line"] and setting["location"] != SETTINGS
-        for setting in observation["coordinator_environment"]
-        if not _facts.is_from_dotenv(setting)
-    )
+    if is_removal:
+        # The operator may have edited the node's own files since, and a removal keeps that.
+        keeps_variable = stored and _facts.coordinator_settings(observation)
+        return bool(keeps_variable or coordinator_lines(preview, observation))
+    # Earlier releases did not store it.
+    return bool(coordinator_lines(preview, observation)) if stored is None else stored
+
+
+def coordinator_lines(preview: ConfigResult, observation: Observation) -> list[str]:
+    """Return where the node's own files set the coordinator variable, even while managed ones override it."""
+    restores, had_variable = preview.get("restores"), (preview.get("situation") or {}).get("coordinator")
+    active = {mechanism["location"] for mechanism in observation["start_mechanisms"] if mechanism["active"]}
+    rewritten = {change["path"] for change in preview.get("files") or () if change["action"] != "unchanged"}
+    lines = []
+    for setting in observation["coordinator_environment"]:
+        is_own = setting["location"] not in (SETTINGS, *rewritten) and not _facts.is_from_dotenv(setting)
+        is_used = had_variable is not False or setting["location"] in active
+        if is_true(setting["value"]) and setting["line"] and is_own and is_used:
+            lines.append(f"{setting['location']}:{setting['line']}")
+    if restores and restores["sets_coordinator"] and had_variable is not False:
+        lines += restores.get("coordinator_files", ["its original files"])
+    return lines
 
 
 def _enables_raft(preview: ConfigResult, observation: Observation) -> bool:
@@ -203,4 +221,7 @@ def _enables_raft(preview: ConfigResult, observation: Observation) -> bool:
     if not restores or not observation["orchestrator"]["engines"]["pysyncobj"]:
         return False
     before, after = observation["written"]["environment"], restores["variables"] or {}
+    own = (item for item in observation["start_mechanisms"] if item["location"] not in observation["written"]["files"])
+    if any(item["active"] and not is_true(item["environment"].get(_raft.RAFT_VARIABLE, "true")) for item in own):
+        return False
     return before.get(_raft.RAFT_VARIABLE) == "false" and after.get(_raft.RAFT_VARIABLE) != "false"

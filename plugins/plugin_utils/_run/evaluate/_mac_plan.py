@@ -28,7 +28,7 @@ from ..inputs._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
 from . import _job_risks, _run_plan
 from ._survey import Survey
 
-# `setup` restarts the Mac for these causes, with the reason that the plan shows.
+# `setup` and `stabilize` restart the Mac for these causes, with the reason that the plan shows.
 _REPAIRS: dict[_catalogue.Cause, str] = {
     "NO_WORK.refused": "so that it reads the hosts file again",
     "LEADER_DOWN.exited": "so that the cluster has a leader",
@@ -50,6 +50,8 @@ class MacRequest(t.NamedTuple):
     leader: str
     # The commit that the operator has typed, if it is known.
     typed_commit: str | None = None
+    # The request is a plain repair. Nobody has asked for the Mac's restart, so that must not bring it other code.
+    only_repairs: bool = False
 
 
 class Earlier(t.NamedTuple):
@@ -85,6 +87,12 @@ def changes_workers(survey: Survey, run_plan: RunPlan) -> bool:
         not (node["written"]["generation"] or node["service"]["installed"] or node["processes"]) for node in configured
     )
     return adds_machine or any(key in edits for edits in run_plan["edits"].values() for key in _WORK_KEYS)
+
+
+def may_need_repair(run_plan: RunPlan, first_plan: RunPlan) -> bool:
+    """Return whether a repair may have to restart a Mac. `first_plan` is that of the run's first check."""
+    has_cause = any(finding["cause_name"] in _REPAIRS for finding in run_plan["before"]["findings"])
+    return has_cause or bool(first_plan["configure"] or first_plan["edits"] or first_plan.get("macs"))
 
 
 def plan(
@@ -204,10 +212,14 @@ class _Decision:
         has_moved = self.earlier is not None and self.name in self.earlier.plan.get("macs", {})
         if is_unused and self.request.task != "restart" and not self.moves:
             return None
-        if self.request.task is None and not (self.moves or has_moved):
+        if self.request.only_repairs:
+            # A run with an older hosts file never changes who leads.
+            if not (has_moved or (mac.pid and self._leads() and not self.survey.older_file)):
+                return None
+        elif self.request.task is None and not (self.moves or has_moved):
             return None
         reason = self._reason(mac)
-        if not reason and self.request.task == "setup" and not (self.earlier and self.earlier.plan.get("macs")):
+        if not reason and (self.request.task == "setup" or self.request.only_repairs) and not has_moved:
             return None
         return self._plan(reason, mac, self._obstacle(mac) if reason else None)
 
@@ -215,7 +227,7 @@ class _Decision:
         """Return why the Mac has to restart, or an empty string."""
         if self.moves:
             return "so that it takes over" if self.leader == self.name else "so that it steps down"
-        if self.request.task in ("restart", None):
+        if self.request.task in ("restart", None) and not self.request.only_repairs:
             first = self.earlier.plan.get("macs", {}).get(self.name) if self.earlier else None
             return "" if first and mac.pid not in (None, first["pid"]) else "as requested"
         if self.request.task == "update":
@@ -244,11 +256,27 @@ class _Decision:
             pids = ", ".join(map(str, mac.strays))
             return obstacle(f"an orchestrator that its agent has not started runs there (PID {pids}). Stop that one")
         return (
-            self._code_obstacle(mac)
+            self._unrequested_obstacle(mac)
+            or self._code_obstacle(mac)
             or self._role_obstacle()
             or (self._voter_obstacle() if mac.pid else None)
             or job_obstacle(name, mac.jobs, survey.settings["p2p_busy"])
         )
+
+    def _unrequested_obstacle(self, mac: LocalMac) -> MacObstacle | None:
+        """Return why a plain repair leaves the restart to the operator."""
+        if not self.request.only_repairs:
+            return None
+        if not (mac.pid and mac.checkout):
+            detail = "its orchestrator does not run" if mac.checkout else "its checkout could not be read"
+        elif mac.checkout.has_edits:
+            detail = "its restart would load the uncommitted edits in its checkout"
+        elif not mac.runs_checkout:
+            detail = f"its restart would load {_request.short(mac.checkout.head)}, which it does not run yet"
+        else:
+            return None
+        advice = f"The repair needs a restart of {self.name}. If it may run the code in its checkout, run this"
+        return obstacle(detail, advice, _mac_commands.restart(self.name))
 
     def _code_obstacle(self, mac: LocalMac) -> MacObstacle | None:
         if self.request.task != "update":

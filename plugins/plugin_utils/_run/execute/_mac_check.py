@@ -7,21 +7,35 @@ from __future__ import annotations
 
 import contextlib
 
+from ..._base._command import of_required_step
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
+from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
 from ..._report._run_types import MacObstacle, RunPlan
 from .._state import RunState
 from ..evaluate import _mac_plan
 from ..evaluate._survey import Survey
-from ..inputs import _command_line, _local_mac
+from ..inputs import _command_line, _local_mac, _tags, _task_context
 from . import _waves
 
 
-def applies(state: RunState) -> bool:
+def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
     """Return whether the run may change a Mac. Nobody watches the runs that a long wait for jobs starts."""
     is_task = state.setup["settings"].get("task") in MAC_TASKS or _requests_leader(state)
+    if _only_repairs(state) and not state.only_diagnoses:
+        # An idle run does not spend time on the Mac.
+        first_plan = state.plan if is_final else state.early_plan or run_plan
+        is_task = _mac_plan.may_need_repair(run_plan, first_plan) or _mac_plan.may_need_repair(run_plan, run_plan)
     return is_task and not state.continues and bool(state.setup["heard"])
+
+
+def _only_repairs(state: RunState) -> bool:
+    """Return whether the run is the playbook `stabilize` with all its repairs, and without a change of leader."""
+    settings = state.setup["settings"]
+    is_special = state.rolls_back or state.recovers or settings["p2p_leader"] or settings["p2p_rotation"]
+    is_partial = _tags.RepairSelection(settings.get("p2p_tags")).is_partial
+    return _command_line.playbook_names() == ["stabilize"] and not (is_special or is_partial)
 
 
 def _requests_leader(state: RunState) -> bool:
@@ -53,20 +67,21 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
     else:
         plans = filter(None, (run_plan, state.early_plan))
         run_plan = {**run_plan, "changes_workers": any(_mac_plan.changes_workers(survey, plan) for plan in plans)}
+    has_new_workers = earlier.changes_workers if earlier else run_plan["changes_workers"]
     commit = _mac_plan.commit_of_nodes(survey, earlier.plan if earlier else run_plan)
+    commit = "HEAD" if request.only_repairs else commit if request.task == "update" else None
     states: dict[str, _local_mac.LocalMac | MacObstacle] = {}
     for name in request.selected:
         try:
             host = survey.cluster["hosts"][name]
-            states[name] = _local_mac.observe(
-                host, commit if request.task == "update" else None, _mac_plan.revision(survey)
-            )
+            states[name] = _local_mac.observe(host, commit, _mac_plan.revision(survey))
         except _local_mac.Elsewhere as exc:
             # Unless the limit asks for this Mac, a finding says what to run there.
             if name in request.named or name == survey.inputs.controller_mac:
                 states[name] = _mac_plan.elsewhere(name, str(exc))
         except OSError as exc:
-            if name in request.named or request.task == "update" or survey.mac_move:
+            is_needed = request.only_repairs and name in survey.leaders and has_new_workers
+            if name in request.named or request.task == "update" or survey.mac_move or is_needed:
                 states[name] = _mac_plan.obstacle(f"it could not be checked: {exc}")
     return _mac_plan.with_macs(run_plan, _mac_plan.plan(request, states, survey, run_plan, earlier), request, survey)
 
@@ -75,12 +90,44 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
     settings, is_alone = state.setup["settings"], state.only_restarts_macs
     macs = [name for name in survey.members if _mac_commands.is_mac(name, survey.cluster)]
     selected = [name for name in macs if not limit or name in (state.limited_to or ())]
+    only_repairs = _only_repairs(state)
+    saved_plan = _task_context.plan_to_follow(settings) if only_repairs else None
+    if saved_plan:
+        # `plan.yml` is a check, and plans nothing on a Mac.
+        selected = [name for name in selected if name in saved_plan["nodes"]]
     is_typed = "orchestrator_revision" in _command_line.typed_variables()
     return _mac_plan.MacRequest(
         settings.get("task"),
         selected,
-        named=[name for name in selected if is_alone or name in limit.split(",")],
+        named=[name for name in selected if is_alone or (name in limit.split(",") and not only_repairs)],
         is_alone=is_alone,
         leader=settings["p2p_leader"] if survey.inputs.controller_mac else "",
         typed_commit=next((item["revision"] for item in survey.inputs.updates.values() if is_typed), None),
+        only_repairs=only_repairs,
     )
+
+
+def advises_update(run_plan: RunPlan) -> bool:
+    """Return whether a finding advises to give a Mac the nodes' commit."""
+    return any(map(_is_update_advice, run_plan["before"]["findings"]))
+
+
+def _is_update_advice(finding: Finding) -> bool:
+    return finding["code"] == "REVISION_SKEW" and finding.get("first") == _mac_commands.update(str(finding["node"]))
+
+
+def with_checkout_advice(run_plan: RunPlan, survey: Survey) -> RunPlan:
+    """Replace advice that this Mac would refuse, as after a rollback, with the step that has to come first."""
+    findings, commit = [], _mac_plan.commit_of_nodes(survey, run_plan)
+    for finding in run_plan["before"]["findings"]:
+        found, name = None, str(finding["node"])
+        with contextlib.suppress(_local_mac.Elsewhere, OSError):
+            if commit and _is_update_advice(finding):
+                mac = _local_mac.observe(survey.cluster["hosts"][name], commit, _mac_plan.revision(survey))
+                found = _mac_plan.checkout_obstacle(name, mac.checkout, commit) if mac.checkout else None
+        if found:
+            remedy = f"{found['detail'][0].upper()}{found['detail'][1:]}. {found['step'][0]}."
+            findings.append(Finding({**finding, "remedy": remedy, "first": of_required_step(found["step"])}))
+        else:
+            findings.append(finding)
+    return {**run_plan, "before": {**run_plan["before"], "findings": findings}}
