@@ -29,7 +29,7 @@ from ..plugin_utils._report._notify import NotificationOutcome
 from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.evaluate import _protect, _rollback
+from ..plugin_utils._run.evaluate import _protect, _rollback, _update_runs
 from ..plugin_utils._run.execute import (
     _cordon,
     _finalize,
@@ -207,15 +207,15 @@ class ActionModule(_task_context.ControllerAction):
         if not rollback:
             run["written"] = sorted({step["node"] for step in acts if step["act"] == "configured" and step["changed"]})
             run["lasting"] = _changes.nodes_with_lasting_changes(acts)
-            if run["lasting"] and "first_run" in judgement.get("trial", {}):
-                run["first_run"] = judgement["trial"]["first_run"]
+            if run["lasting"] and _report_files.commit_of(run):
+                _set_undo(run, _fulfilment.earlier_runs(state, run, _past_runs(state, run)))
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
             if "progress" in run and not (run["required_step"] or run["other_run"]):
                 run["required_step"] = _mac_outcome.next_step(state, run["progress"])
             if state.recovers and final_plan:
                 run["required_step"] = final_plan.get("required_step") or run["required_step"]
         elif not run["required_step"]:
-            run["required_step"] = _fulfilment.rest_of_update(state)
+            run["required_step"] = _fulfilment.rest_of_update(state, _past_runs(state, run))
         final_digest = final_plan.get("digest") if final_plan else None
         report = _report.build(
             judgement["before"],
@@ -262,8 +262,24 @@ def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
         notes=list(state.controller_setup.get("notes", ())),
     )
     report = _long_wait.final_report(_task_context.report_of(settings, run_id), later[:-1], later[-1], waits, ending)
-    audit = _changes.audit_events(steps, report["run"], {"problems": report["problems"]}) if steps else []
+    run = report["run"]
+    if commit := _report_files.commit_of(run):
+        current = _report_files.commits_in(report["after"])
+        _set_undo(run, _update_runs.find(commit, {}, current, _past_runs(state, run), {}))
+    audit = _changes.audit_events(steps, run, {"problems": report["problems"]}) if steps else []
     return report, _written(report, audit, settings)
+
+
+def _past_runs(state: RunState, run: ReportedRun) -> list[_report_files.ChangingRun]:
+    return _report_files.runs_with_changes(_report_files.directory_of(state.setup["settings"]), run["id"])
+
+
+def _set_undo(run: ReportedRun, undo: _update_runs.Undo) -> None:
+    run.pop("previous_code", None)
+    if undo.previous_code:
+        run["previous_code"] = undo.previous_code
+    if undo.first_run:
+        run["first_run"] = undo.first_run
 
 
 def _finished(report: Report, result: ActionResult, run_plan: RunPlan) -> ActionResult:

@@ -78,13 +78,10 @@ def step_for(group: FindingGroup, report: Report) -> NextStep:
 
 def undo_command(run: ReportedRun) -> str | None:
     """Return the command that undoes a run and the earlier runs of the same update, if there is anything to undo."""
-    if (
-        not (run.get("lasting") or run.get("hosts_file") or run.get("first_run"))
-        or run["check_mode"]
-        or run["rollback"]
-    ):
+    has_changes = run.get("lasting") or run.get("hosts_file") or run.get("first_run") or run.get("previous_code")
+    if not has_changes or run["check_mode"] or run["rollback"]:
         return None
-    return for_same_cluster(_request.undo(run, run.get("first_run") or run["id"]).command, run)
+    return for_same_cluster(_request.undo(run).command, run)
 
 
 def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
@@ -282,8 +279,12 @@ def _choose_step(report: Report) -> NextStep:
         _goals(run) or run.get("options") or run.get("leader") or run["rollback"] or run.get("kind") == "update"
     )
     is_preview = run["check_mode"] and not (run["diagnose_only"] or run.get("recovers") or run.get("refused"))
-    if is_preview and (is_request or report["reached"]) and report["changes"] and not report["stopped"]:
+    has_plan = report["changes"] and not (report["stopped"] or checked_none(after))
+    if is_preview and (is_request or report["reached"]) and has_plan:
         return _continuation("Make these changes", _request.of(run).command)
+    if run.get("leader") in _result.remaining(report, "jobs") and not after["leader_agreed"]:
+        why = f"{run['leader']} can't take over without losing its jobs. To give them up, run this"
+        return _continuation(why, _request.remainder(run).with_options(p2p_busy="restart").command)
     outage = findings.outage()
     if outage:
         return _manual_step(outage)

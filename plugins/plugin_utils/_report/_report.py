@@ -370,6 +370,18 @@ def changed_hosts(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding
     return [host for host in changes if host not in restored]
 
 
+def _count_changed(report: Report) -> int:
+    """Count the changed machines. One whose new files were only prepared and discarded again is as it was."""
+    run, changes = report["run"], changes_of(report)
+    without_new_files = set(run.get("written", ())).difference(run.get("lasting", ()))
+    count = 0
+    for name in changed_hosts(changes, report["after"]["findings"]):
+        is_only_prepared = all(change.kind in ("routine", "files_written") for change in changes[name])
+        if not (is_only_prepared and name in without_new_files):
+            count += 1
+    return count
+
+
 def not_started(findings: t.Iterable[ReportedFinding]) -> list[str]:
     """Return the nodes that the run could not start."""
     return [str(finding["node"]) for finding in findings if finding["code"] == "NOT_STARTED"]
@@ -380,7 +392,7 @@ def summary_line(report: Report, path: str | None = None) -> str:
     after = report["after"]
     quorum = after["quorum"]
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
-    changed = 0 if report["run"]["check_mode"] else len(changed_hosts(report["changes"], after["findings"]))
+    changed = 0 if report["run"]["check_mode"] else _count_changed(report)
     gpus = _gpus.count(after)
     protected, protection_known = _protection.count(after)
     return (

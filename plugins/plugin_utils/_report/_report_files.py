@@ -18,7 +18,7 @@ from .._base import _changes
 from .._base._settings import ReportSettings
 from .._findings._catalogue import Trait
 from . import _headline, _history, _next_step, _page, _report, _result, _screen, _verdict
-from ._types import EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
+from ._types import ClusterSnapshot, EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
 from .record import _record
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
@@ -108,6 +108,10 @@ class ChangingRun(t.TypedDict):
     undoes: str
     # The nodes and the summaries of the faults that its new files were to fix.
     repairs: list[tuple[str, str]]
+    # For an update that did not also change the leader or the members: its commit. Otherwise it is empty.
+    commit: str
+    # The abbreviated commit that each node ran before.
+    commits_before: dict[str, str]
 
 
 def runs_with_changes(directory: str, before: str, run: str = "") -> list[ChangingRun]:
@@ -136,10 +140,28 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
                 for finding in (report.get("before") or {}).get("findings") or ()
                 if finding["node"] in nodes and _returns_without_files(finding)
             ],
+            "commit": commit_of(info),
+            "commits_before": commits_in(report.get("before")),
         }
         if nodes or past_run["hosts_file"] or past_run["reverted"] or past_run["undoes"]:
             runs.append(past_run)
     return runs
+
+
+def commit_of(run: ReportedRun) -> str:
+    """Return the field `commit` of `ChangingRun`."""
+    is_update = "progress" in run and not (run.get("leader") or run.get("gone") or run["rollback"])
+    return run["progress"].get("commit", "") if is_update else ""
+
+
+def commits_in(snapshot: ClusterSnapshot | None) -> dict[str, str]:
+    """Return the abbreviated commit of each node that a report knows."""
+    commits = {}
+    for name, node in ((snapshot and snapshot.get("nodes")) or {}).items():
+        vitals = node.get("vitals")
+        if vitals and vitals["revision"]:
+            commits[name] = vitals["revision"]
+    return commits
 
 
 def _returns_without_files(finding: ReportedFinding) -> bool:
@@ -154,6 +176,7 @@ def _kind_of(run: ReportedRun) -> str:
         "change of leader": run.get("leader"),
         "protect": run.get("protects"),
         "recover": run.get("recovers"),
+        f"retirement of {run.get('gone')}": run.get("gone"),
         "rotate": run.get("rotates"),
     }
     return next((kind for kind, applies in kinds.items() if applies), run.get("kind", "stabilize"))

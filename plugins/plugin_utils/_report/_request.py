@@ -13,7 +13,7 @@ import typing as t
 
 from .._base import _text
 from .._base._command import Command
-from ._types import ReportedRun
+from ._types import PreviousCode, ReportedRun
 
 # `next` offers a wait of this length. RingRift kills a training after four hours, but another one may overlap it.
 LONG_WAIT = "6h"
@@ -121,10 +121,18 @@ def as_task(request: Request, run: ReportedRun) -> Request:
     return request
 
 
-def undo(run: ReportedRun, first_run: str) -> Request:
-    """Return the rollback of `first_run` and all later runs. It gives up self-play, but no other job."""
+def undo(run: ReportedRun) -> Request:
+    """Return the request that undoes a run and the earlier runs of its update. It gives up only self-play."""
     busy = None if run.get("stored_busy", "keep_trainings") == "keep_trainings" else "keep_trainings"
-    return Request("rollback").with_options(p2p_run=first_run, p2p_busy=busy)
+    return reversal(run.get("first_run") or run["id"], run.get("previous_code")).with_options(p2p_busy=busy)
+
+
+def reversal(first_run: str, previous_code: PreviousCode | None) -> Request:
+    """Return the update to the previous code if that is given, or else the rollback of `first_run` and later runs."""
+    if previous_code:
+        request = Request("update", ",".join(previous_code["nodes"]))
+        return request.with_options(orchestrator_revision=previous_code["commit"])
+    return Request("rollback").with_options(p2p_run=first_run)
 
 
 def short(commit: str) -> str:

@@ -105,6 +105,13 @@ class Progress(t.TypedDict):
     others: t.NotRequired[t.Annotated[list[str], "the nodes outside the limit that are not known to run it"]]
 
 
+class PreviousCode(t.TypedDict):
+    """The code before an update. A rollback can't restore it, because other changes lie between the update's runs."""
+
+    commit: str
+    nodes: t.Annotated[list[str], "the nodes that have run it; empty: all"]
+
+
 class WaitedNode(t.TypedDict):
     free_after: t.Annotated[int | None, "the seconds until its jobs had ended; null: they had not"]
 
@@ -141,6 +148,7 @@ class ReportedRun(RunInfo):
     failed: t.NotRequired[t.Annotated[bool, "a step has failed; a skipped node is no failure"]]
     refusal: t.NotRequired[t.Annotated[list[str], "why the whole run was refused before it changed anything"]]
     first_run: t.NotRequired[t.Annotated[str, "the first run of an update that has taken several"]]
+    previous_code: t.NotRequired[PreviousCode]
     continues: t.NotRequired[t.Annotated[str, "the run whose wait for jobs has started this one"]]
     waited: t.NotRequired[t.Annotated[dict[str, WaitedNode], "after such a wait, the nodes that it was for"]]
     wait_stopped: t.NotRequired[t.Annotated[bool, "that wait has ended early; `stopped` says why"]]

@@ -30,10 +30,6 @@ def plan(survey: Survey, run_plan: RunPlan) -> TrialPart:
     for commit in set(filter(None, commits.values())):
         carriers = {name: node for name, node in seen.items() if node["orchestrator"]["revision"] == commit}
         due = [name for name, desired in commits.items() if desired == commit and name not in carriers]
-        changes = (node["written"]["last_change"] for node in carriers.values())
-        runs = [change["run"] for change in changes if change and "code" in change["kinds"]]
-        if runs and due:
-            part["first_run"] = min(runs)
         part["others"] = [name for name in _managed(survey) if name not in survey.scope and name not in carriers]
         # Without a soak, the operator has asked for no trial.
         if due and survey.settings["p2p_soak"]:

@@ -48,14 +48,19 @@ class RollbackPlan(t.NamedTuple):
     since: dict[str, str]
     # For each node whose last run has reverted itself there: that run, and the run before it if there is one.
     reverted: dict[str, tuple[str, str]]
+    # The part of an unfinished rollback that this one leaves to a later run.
+    outside_limit: StartedRollback | None = None
 
 
 class NodeRollback(t.TypedDict):
     """The oldest run that a rollback undoes on a node, and the node's process and preview before that."""
 
+    # The rollback that has last worked on the node.
+    id: str
+    # These two are empty if the node could not be previewed.
     since: str
-    pid: int | None
     preview: ConfigResult
+    pid: int | None
 
 
 class StartedRollback(t.TypedDict):
@@ -75,7 +80,7 @@ def continued_previews(
         earlier, running = started["nodes"][name], observations[name]["running"]
         is_restored = "previous" in previews[name] and previews[name].get("runs") != earlier["preview"].get("runs")
         needs_start = running["pid"] in (None, earlier["pid"]) and not are_files_unused(earlier["preview"], running)
-        if is_restored and needs_start:
+        if is_restored and needs_start and earlier["preview"].get("previous"):
             continued[name] = earlier["preview"]
     return continued
 
@@ -102,11 +107,13 @@ def plan_rollback(
     """
     applied = {name: _last_applied_run(name, preview, watchdogs, past_runs) for name, preview in previews.items()}
     reverted = {} if requested_run else _reverted_runs(previews, applied, past_runs)
+    # The oldest run that each node undoes, if an earlier rollback has decided that.
+    decided: dict[str, str] = {}
     if requested_run:
         run, nodes = requested_run, _nodes_of(requested_run, previews, past_runs, watchdogs)
     elif started and (started["nodes"].keys() & previews.keys() or not limited):
         run, nodes, reverted = started["undoes"], list(started["nodes"]), {}
-        applied = {name: node["since"] for name, node in started["nodes"].items()}
+        decided = {name: node["since"] for name, node in started["nodes"].items()}
     elif limited:
         run, nodes = "", [name for name in previews if name not in reverted]
     else:
@@ -118,11 +125,14 @@ def plan_rollback(
     backup, edited_since = _hosts_file_before("" if is_partial else run, past_runs, hosts_digest, digest_of)
     is_restored = backup is not None and digest_of(backup) == hosts_digest
     rollback = RollbackPlan(run, {}, {}, backup, edited_since and not is_restored, is_restored, {}, reverted)
+    if started and limited:
+        outside = {name: node for name, node in started["nodes"].items() if name not in previews}
+        rollback = rollback._replace(outside_limit={**started, "nodes": outside}) if outside else rollback
     for name, preview in previews.items():
         if name not in nodes:
             continue
         oldest, newest = preview.get("runs") or ("", "")
-        undone = run or applied[name]
+        undone = decided.get(name) or run or applied[name]
         rollback.since[name] = undone or _run_at(oldest, past_runs) or ALL_RUNS
         if "previous" in preview and (not oldest or (_run_at(newest, past_runs) or undone) < undone):
             # The node keeps its files, but its disabled watchdogs are restored.
@@ -173,13 +183,18 @@ def _nodes_of(
     if any(past_run["id"] == run for past_run in past_runs):
         # An interrupted run has no report, and a node that can't be reached has no preview.
         later = [past for past in past_runs if past["id"] >= run and not past["rollback"]]
-        with_files = [name for name, preview in previews.items() if preview.get("runs")]
+        with_files = [name for name, preview in previews.items() if preview.get("runs") or _has_failed(preview)]
         return list(dict.fromkeys([*(name for past in later for name in past["nodes"]), *with_files]))
     has_watchdogs = any(watchdog["run"] == run for disabled in watchdogs.values() for watchdog in disabled)
     if not (run == ALL_RUNS or has_watchdogs or any(preview.get("runs") for preview in previews.values())):
         raise RunError(f"p2p_run: no report and no node has a record of changes by the run {run}")
     # Even on a node without managed files, disabled watchdogs may have to be restored.
     return [name for name, preview in previews.items() if preview.get("runs") or not preview.get("previous")]
+
+
+def _has_failed(preview: ConfigResult) -> bool:
+    """Return whether a node was checked, but its rollback could not be previewed. It may have any run's changes."""
+    return bool(preview.get("failed") or preview.get("unreachable"))
 
 
 def _run_at(run: str, past_runs: t.Sequence[ChangingRun]) -> str:
@@ -254,7 +269,7 @@ def _last_run(
         if remaining or (run["hosts_file"] and run["hosts_file"]["digest"] == hosts_digest):
             return run["id"], remaining
     if newest:
-        return newest, [name for name, run_id in applied.items() if run_id == newest]
+        return newest, [name for name, run_id in applied.items() if run_id == newest or _has_failed(previews[name])]
     # Earlier releases stored no run IDs. So after a rollback, all nodes of the last run are rolled back once more.
     return "", next((run["nodes"] for run in past_runs if run["nodes"] and not run["rollback"]), list(previews))
 

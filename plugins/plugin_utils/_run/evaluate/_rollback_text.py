@@ -35,9 +35,9 @@ def lines(
         text = [f"undo     {_describe_run(rollback.run, past_runs)}, {_text.pluralize(len(nodes), 'node')}"]
     else:
         text = _by_node("undo", ((name, _describe_run(rollback.since[name], past_runs)) for name in nodes))
-    later = [past["id"] for past in past_runs if past["id"] > rollback.run and past["nodes"] and not past["rollback"]]
     if rollback.run not in ("", ALL_RUNS):
-        text += [f"         and the later {_describe_run(run, past_runs)}" for run in reversed(later)]
+        later = _later_runs(rollback.run, previews, "hosts_backup" in run_plan, past_runs)
+        text += [f"         and the later {_describe_run(run, past_runs)}" for run in later]
     reverted = [(name, _describe_run(runs[0], past_runs)) for name, runs in rollback.reverted.items()]
     text += _by_node("keep", ((name, f"{run} has already reverted itself there") for name, run in reverted))
     text += _leader_lines(run_plan) + _hosts_file_lines(run_plan, rollback)
@@ -51,6 +51,18 @@ def lines(
     text += _by_node("enable", restored_watchdogs)
     text += [f"skipped  {name}: {line}" for name, reasons in run_plan["refused"].items() for line in reasons]
     return text + _job_text.lines(run_plan["later"], run_plan["job_wait"], run_plan["at_risk"])
+
+
+def _later_runs(
+    first: str, previews: t.Mapping[str, ConfigResult], restores_hosts_file: bool, past_runs: t.Sequence[ChangingRun]
+) -> list[str]:
+    """Return the runs after `first` that the rollback undoes too, oldest first."""
+    # A run that was interrupted, or made on another controller, has no report here. Run IDs have a dot.
+    runs = {run for preview in previews.values() for run in preview.get("runs", ()) if "." in run}
+    for past in past_runs:
+        if not past["rollback"] and (past["nodes"] or (restores_hosts_file and past["hosts_file"])):
+            runs.add(past["id"])
+    return sorted(run for run in runs if run > first)
 
 
 def _may_stay_down(work: NodeWork) -> bool:

@@ -10,6 +10,7 @@ import json
 import os
 import typing as t
 
+from ....module_utils._generation.store import OptionalResultKeys
 from ....module_utils._node import files, formats
 from ..._base import _regular_file
 from ..._base._task_results import ConfigResult
@@ -18,31 +19,49 @@ from ..._report._report_files import ChangingRun
 from ._rollback import NodeRollback, RollbackPlan, StartedRollback
 
 FILE, FORMAT = "rollback.json", 1
+# The rest of a task's result is Ansible's own, and may not even be JSON.
+_PREVIEW_KEYS = ("generation", "previous", "files", *OptionalResultKeys.__annotations__)
 
 
 def record(directory: str, run_id: str, rollback: RollbackPlan, observations: Observations) -> None:
     """Store the plan of the rollback `run_id` in the folder of the reports. Raises OSError."""
-    nodes: dict[str, NodeRollback] = {}
+    earlier = rollback.outside_limit
+    nodes = dict(earlier["nodes"]) if earlier else {}
     for name, preview in rollback.previews.items():
-        without_diff = t.cast(ConfigResult, {key: value for key, value in preview.items() if key != "diff"})
         pid = observations[name]["running"]["pid"] if name in observations else None
-        nodes[name] = {"since": rollback.since[name], "pid": pid, "preview": without_diff}
-    started: StartedRollback = {"id": run_id, "undoes": rollback.run, "nodes": nodes}
+        # Without a preview, the node's own last run is unknown.
+        since = rollback.since[name] if "previous" in preview else rollback.run
+        nodes[name] = {"id": run_id, "since": since, "pid": pid, "preview": _named_fields(preview)}
+    started: StartedRollback = {"id": run_id, "undoes": earlier["undoes"] if earlier else rollback.run, "nodes": nodes}
     os.makedirs(directory, exist_ok=True)
     files.write(os.path.join(directory, FILE), json.dumps({**started, formats.KEY: FORMAT}).encode(), 0o600)
 
 
+def _named_fields(preview: ConfigResult) -> ConfigResult:
+    """Return what a later run needs of a preview. A failed one has nothing of that, and is made again."""
+    fields = {key: value for key, value in preview.items() if key in _PREVIEW_KEYS}
+    return t.cast(ConfigResult, fields if "previous" in preview else {})
+
+
 def read(directory: str, past_runs: t.Sequence[ChangingRun]) -> StartedRollback | None:
-    """Return the last rollback, unless it has completed or another kind of run has changed something since."""
+    """Return the rollbacks that have not completed, unless another kind of run has changed something since."""
     try:
         stored = json.loads(_regular_file.read(os.path.join(directory, FILE)))
         formats.check_version(stored, FORMAT)
-        started: StartedRollback = {"id": str(stored["id"]), "undoes": stored["undoes"], "nodes": stored["nodes"]}
-    except (OSError, ValueError, KeyError, AttributeError):
+        started: StartedRollback = {"id": str(stored["id"]), "undoes": stored["undoes"], "nodes": {}}
+        for name, node in stored["nodes"].items():
+            started["nodes"][name] = t.cast(NodeRollback, {"id": started["id"], **node})
+    except (OSError, ValueError, KeyError, AttributeError, TypeError):
         return None
     if any(run["id"] > started["id"] and not run["rollback"] for run in past_runs):
         return None
+    runs = {started["id"], *(node["id"] for node in started["nodes"].values())}
+    unfinished = {run for run in runs if not _has_completed(directory, run)}
+    nodes = {name: node for name, node in started["nodes"].items() if node["id"] in unfinished}
+    return {**started, "nodes": nodes} if unfinished else None
+
+
+def _has_completed(directory: str, run_id: str) -> bool:
     with contextlib.suppress(OSError, ValueError, KeyError):
-        if not json.loads(_regular_file.read(os.path.join(directory, started["id"], "report.json")))["stopped"]:
-            return None
-    return started
+        return not json.loads(_regular_file.read(os.path.join(directory, run_id, "report.json")))["stopped"]
+    return False

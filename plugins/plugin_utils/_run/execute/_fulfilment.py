@@ -13,9 +13,11 @@ from ..._base._command import required_step
 from ..._base._outcome import OutcomeStatus
 from ..._findings._catalogue import Code
 from ..._observation import _facts
-from ..._report import _job_text, _request
-from ..._report._types import Goal, Progress, Remaining
+from ..._report import _job_text, _report_files, _request
+from ..._report._report_files import ChangingRun
+from ..._report._types import Goal, Progress, Remaining, ReportedRun
 from .._state import RunState
+from ..evaluate import _update_runs
 from ..inputs import _inputs
 from . import _mac_outcome, _waves
 
@@ -70,23 +72,30 @@ def uninstalled_nodes(state: RunState) -> list[str]:
     return [] if state.stopped else [name for name in result["nodes"] if name not in result["remaining"]]
 
 
-def rest_of_update(state: RunState) -> list[str]:
+def earlier_runs(state: RunState, run: ReportedRun, past_runs: t.Sequence[ChangingRun]) -> _update_runs.Undo:
+    """Return how to undo the earlier runs of the update that `run` has continued."""
+    seen, commit = _inputs.observations({**state.others(), **state.checks()}), _report_files.commit_of(run)
+    current = _update_runs.commits(seen)
+    replaced = {name: current.get(name) for name in run["lasting"] if current.get(name) != _request.short(commit)}
+    if not (commit and replaced):
+        return _update_runs.Undo("", None)
+    return _update_runs.find(commit, replaced, current, past_runs, seen)
+
+
+def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> list[str]:
     """Return the step that undoes the earlier runs of an update whose last run a rollback has undone."""
     check = _LastCheck(state)
     if state.is_check_mode or state.setup["settings"]["p2p_run"] or progress(state)["remaining"]:
         return []
     moved = [name for name, work in state.plan["nodes"].items() if work["back"] and "revision" in work["back"]]
-    removed = {check.first[name]["orchestrator"]["revision"] for name in moved}
-    runs = {}
-    for name, observation in check.observations.items():
-        change = observation["written"]["last_change"]
-        if change and "code" in change["kinds"] and observation["orchestrator"]["revision"] in removed:
-            runs[name] = change["run"]
-    if not runs:
-        return []
-    command = _request.Request("rollback").with_options(p2p_run=min(runs.values())).command
-    advice = f"An earlier run has given the same commit to {_text.join_names(list(runs), 3)}. Undo that too"
-    return required_step(advice, command)
+    current = _update_runs.commits(check.observations)
+    for commit in sorted(set(filter(None, (check.first[name]["orchestrator"]["revision"] for name in moved)))):
+        undo = _update_runs.find(commit, {}, current, past_runs, check.observations)
+        if undo.first_run or undo.previous_code:
+            names = _text.join_names([name for name in current if current[name] == _request.short(commit)], 3)
+            advice = f"An earlier run has given the same commit to {names}. Undo that too"
+            return required_step(advice, _request.reversal(*undo).command)
+    return []
 
 
 def notes(state: RunState) -> list[str]:

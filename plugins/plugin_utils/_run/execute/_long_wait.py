@@ -126,6 +126,10 @@ def final_report(
         for name, wait in waits.items()
     }
     lasting = [report["run"] for report in runs if report["run"].get("lasting") or report["run"].get("hosts_file")]
+    # A rollback of the first run would also undo the change with which another run has ended the wait.
+    others = [report["run"] for report in later if report["run"].get("continues") != first["run"]["id"]]
+    if any((other.get("lasting") or other.get("hosts_file")) and not other["check_mode"] for other in others):
+        lasting = []
     # Each run's own report has what a rollback needs, so this one must not count as another change.
     run: ReportedRun = {
         **first["run"],
