@@ -136,12 +136,34 @@ class Invariants:
 
         before.stay_up = before.up - may_stop
         self.stopped -= announced & before.started()
-        if command.playbook == "rollback":
-            self.protected = {
-                name for name in self.protected if (cluster.folder / name / "etc/ringrift/start").exists()
-            }
+        self.check_task(before, run, stable)
+        if command.playbook in ("rollback", "uninstall"):
+            self.protected = set(filter(self.has_keeper_files, self.protected))
         if run.report:
             self.protected |= {name for name, node in run.report["after"]["nodes"].items() if node.get("protected")}
+
+    def has_keeper_files(self, name):
+        return (self.cluster.folder / name / "etc/ringrift/start").exists()
+
+    def check_task(self, before, run, stable):
+        """Check that a task which calls itself done has reached its goal on each of its nodes."""
+        if not run.report or run.report["result"]["status"] != "done":
+            return
+        cluster, playbook = self.cluster, run.command.playbook
+        for name in stable.intersection(run.command.limit or NODES):
+            process, commit = cluster.listener(name), cluster.machines[name].reflog[-1][1]
+            if playbook == "setup" and name not in self.in_maintenance:
+                require(self.has_keeper_files(name), "done", f"{name} has no keeper")
+            elif playbook == "update":
+                commits = {commit, process.commit if process else commit}
+                require(
+                    len(commits) == 1 and commit == run.report["run"]["progress"]["commit"], "done", f"{name} is old"
+                )
+            elif playbook == "restart":
+                require(process is not before.orchestrators[name], "done", f"{name} has no new process")
+            elif playbook == "uninstall":
+                require(not self.has_keeper_files(name), "done", f"{name} keeps the collection")
+                require(commit == before.files[name][0], "done", f"the removal has changed the code of {name}")
 
     def check_results(self, before, run, stable):
         """Check that the run has lost no result that its plan has not named, and that its report has each loss."""
@@ -153,8 +175,8 @@ class Invariants:
                 require(name in at_risk and "no training is at risk" not in printed, "results", detail)
                 is_reported = run.report is None or name in run.report["work"]["lost"]
                 require(is_reported, "results", f"the report omits the lost {item.kind} on {name}")
-                is_planned = run.command.playbook == "stabilize" and len(before.leaders) == 1
-                is_planned = is_planned and self.leaders() == before.leaders and name in before.up
+                # Whatever the playbook, only a change of leader and the repair of a node that is down are urgent.
+                is_planned = len(before.leaders) == 1 and self.leaders() == before.leaders and name in before.up
                 may_lose = run.command.variables["p2p_busy"] == "restart" or not is_planned
                 require(may_lose, "results", f"a planned restart has lost the {item.kind} on {name}")
 

@@ -102,9 +102,29 @@ class Sequences(RuleBasedStateMachine):
 
     @rule(is_bad=st.booleans(), tags=tag_options, **ANY_RUN)
     def update(self, is_bad, tags=(), **options):
-        number = int(self.cluster.newest_commit[-4:]) + 1
-        self.cluster.newest_commit = f"{BAD_COMMIT if is_bad else '':a<36}{number:04}"
+        self.push(is_bad)
         self.run("stabilize", {"orchestrator_update": True}, tags, **options)
+
+    def push(self, is_bad):
+        number = int(self.cluster.newest_commit[-4:]) + 1
+        self.cluster.newest_commit = f"{BAD_COMMIT if is_bad else 'c'}{number:x}".ljust(36, "a") + f"{number:04}"
+
+    @rule(**ANY_RUN)
+    def setup_task(self, **options):
+        self.run("setup", {}, **options)
+
+    @rule(is_bad=st.booleans(), **ANY_RUN)
+    def update_task(self, is_bad, **options):
+        self.push(is_bad)
+        self.run("update", {}, **options)
+
+    @rule(**ANY_RUN)
+    def restart_task(self, limit=(), **options):
+        self.run("restart", {}, limit=limit or tuple(NODES), **options)
+
+    @rule(**ANY_RUN)
+    def uninstall_task(self, **options):
+        self.run("uninstall", {}, **options)
 
     @rule(leader=leaders, **ANY_RUN)
     def failover(self, leader, **options):
@@ -133,7 +153,7 @@ class Sequences(RuleBasedStateMachine):
             playbook, variables, limit = parse_command(step.command)
         else:
             require(False, "next", f"it does not end: {[command for command, *_state in seen]}")
-        if step.why == "nothing" and not (limit or self.checks.in_maintenance or playbook == "rollback"):
+        if step.why == "nothing" and not (limit or self.checks.in_maintenance or playbook in ("rollback", "uninstall")):
             nodes = self.last_run.report["after"]["nodes"]
             unfit = [name for name in NODES if not (nodes[name]["connected"] and nodes[name].get("protected"))]
             require(not unfit, "next", f"it has nothing to do, although {unfit} are down or unprotected")
