@@ -87,7 +87,6 @@ def test_a_recurring_error_is_quoted_without_secrets_and_the_command_shows_it(ma
         (["sh", "-c", f"exec python p2p_orchestrator.py --node-id '{MAC}'"], {}, True),
         (["python", "p2p_orchestrator.py"], {"RINGRIFT_NODE_ID": MAC}, True),
         (["python", "p2p_orchestrator.py", "--node-id=laptop"], {}, False),
-        ([1], {}, False),
     ],
 )
 def test_only_the_log_of_the_leader_counts(mac, arguments, variables, is_leader):
@@ -96,11 +95,16 @@ def test_only_the_log_of_the_leader_counts(mac, arguments, variables, is_leader)
     assert bool(mac.findings()) is is_leader
 
 
-@pytest.mark.parametrize("content", [b"", b"<?xml version='1.0'?><plist><dict>", plistlib.dumps([]), b"bplist00x"])
-def test_a_malformed_agent_is_ignored(mac, content):
+@pytest.mark.parametrize(
+    "content",
+    [b"", b"<?xml version='1.0'?><plist><dict>", b"bplist00x", *map(plistlib.dumps, ([], {"ProgramArguments": [1]}))],
+)
+def test_a_malformed_agent_is_named(mac, content):
     mac.log(BUG, 90, 60, 30)
     mac.agent.write_bytes(content)
-    assert not mac.findings()
+    (finding,) = mac.findings()
+    assert finding["cause_name"] == "PROBE_FAILED.leader_log"
+    assert mac.agent.name in finding["evidence"][0]
 
 
 def test_a_log_that_cannot_be_read_is_a_failed_probe_unlike_a_pipe(mac):
