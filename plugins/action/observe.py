@@ -19,7 +19,13 @@ ENTRY_POINT = "_observation.probe_runner"
 # Ansible loads this plugin once, before it forks a process for each node. These then share the packed code.
 _node_code.packed(ENTRY_POINT)
 OPTIONS = {name: {"type": "bool", "default": False} for name in ("updates", "quick")}
-QUICK = {"probes": ["view", "processes", "disk", "gpus", "pause"], "patience": 0, "files": [], "candidates": []}
+QUICK = {
+    "probes": ["view", "processes", "disk", "gpus", "pause"],
+    "patience": 0,
+    "files": [],
+    "candidates": [],
+    "leaders": {},
+}
 
 
 class ActionModule(node_info.ActionModule):
@@ -71,6 +77,7 @@ class ActionModule(node_info.ActionModule):
             "node_id": name,
             "files": setup["files"],
             "candidates": setup["candidates"],
+            "leaders": setup["possible_leaders"],
             "window": settings["p2p_window"],
             "patience": _probe_plan.FIRST_CHECK_SECONDS,
             "brief": True,

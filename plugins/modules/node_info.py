@@ -121,6 +121,12 @@ options:
       Their answers are in C(others) of the result.
     type: dict
     default: {}
+  leaders:
+    description: The possible leaders, as lists of C(host:port) by name. C(leader_ports) of the result shows whether
+      this node can connect to each, directly or through its orchestrator's C(RINGRIFT_SOCKS_PROXY).
+    type: dict
+    default: {}
+    version_added: 2.0.0
   read_queue:
     description: Whether the work queue of a leader in O(others) is read. A node that leads always reads its own.
     type: bool
@@ -213,7 +219,7 @@ observation:
       C(health_error_kind), C(status_error), C(port_owner), C(jobs), C(job_times), C(running_work), C(logs_work),
       C(logged_trainings), C(is_cordoned), C(games_unchanged_since), C(forced_leader), C(unexpected), C(candidates),
       C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues),
-      C(leader_models), C(models), C(self_reports), C(halted), C(torch), C(clock_offset), C(errors).
+      C(leader_models), C(leader_ports), C(models), C(self_reports), C(halted), C(torch), C(clock_offset), C(errors).
   returned: if it is valid
   type: dict
   sample: {"node_id": "hetzner-cpu1", "init": "systemd", "identity": {"effective": "hetzner-cpu1", "conflicts": []}}
@@ -259,6 +265,7 @@ def main() -> None:
             "expected": {"type": "list", "elements": "str", "default": []},
             "watch": {"type": "list", "elements": "str", "default": []},
             "others": {"type": "dict", "default": {}},
+            "leaders": {"type": "dict", "default": {}},
             "read_queue": {"type": "bool", "default": True},
             "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
             "service": {"type": "str", "default": "ringrift-p2p"},

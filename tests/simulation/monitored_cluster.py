@@ -31,10 +31,12 @@ MAC, VOTERS = "mac-studio", ("hetzner-cpu1", "hetzner-cpu2", "hetzner-cpu3")
 WORKERS = (*(f"lambda-gh200-{number}" for number in range(1, 10)), *(f"nebius-h100-{number}" for number in (1, 2, 3)))
 TERMINAL = Terminal(MAC, "/Users/operator", "/Users/operator/ringrift.p2p", "/Users/operator/ansible/bin")
 TRAINING_ERROR, GAUNTLET_ERROR = "ModuleNotFoundError: No module named 'scripts'", "zero_games:hex8_2p"
+BOARD_ERROR = "npz_corrupt:square8_4p:File is not a zip file"
 
 Kind = t.Literal[
     "stale_lock", "stopped", "machine_off", "idle", "trainings_fail", "gauntlets_fail", "disk", "unheard", "ssh_fails",
-    "gpu_probe_fails", "stall", "mac_dead", "mac_memory", "mac_asleep",
+    "gpu_probe_fails", "stall", "mac_dead", "mac_memory", "mac_asleep", "board_fails", "most_gauntlets_fail",
+    "selfplay_hangs", "checkout_lost", "leader_port_closed",
 ]  # fmt: skip
 
 
@@ -162,18 +164,39 @@ class MonitoredCluster:
         gauntlet = {"work_type": "gauntlet", "status": "completed", "claimed_by": self.workers[0], **finished}
         failed = {**gauntlet, "status": "failed", "error": GAUNTLET_ERROR}
         items += [failed] * 5 if self.active("gauntlets_fail", moment) else [gauntlet]
+        for incident in self.incidents:
+            if incident.kind == "most_gauntlets_fail" and moment >= incident.start:
+                items.append({**gauntlet, "claimed_by": incident.node})
+        for name in self.active("most_gauntlets_fail", moment):
+            items += [{**failed, "claimed_by": name, "completed_at": now - 300}] * 3
+        items += self._trainings_of_boards(moment)
         types, trainings = work_queue.summarize(items, now), work_queue.trainings(items)
         return {"leader_uptime": moment + DAY, "types": types, "trainings": trainings}
 
+    def _trainings_of_boards(self, moment):
+        """Return the trainings of a node with a failing board and a good one, from the start of that incident."""
+        now, items = START + moment, []
+        for incident in self.incidents:
+            if incident.kind == "board_fails" and moment >= incident.start:
+                item = {"work_type": "training", "status": "completed", "claimed_by": incident.node}
+                item.update(claimed_at=now - 900, completed_at=now - 200, config={"config_key": "square8_4p"})
+                failure = {"status": "failed", "error": BOARD_ERROR} if incident.covers(moment) else {}
+                items += [{**item, **failure}, {**item, "config": {"config_key": "hex8_2p"}}]
+        return items
+
     def _add_work(self, seen, name, moment):
         now = START + moment
-        if any(name in self.active(kind, moment) for kind in ("idle", "stale_lock", "stopped")):
+        if any(name in self.active(kind, moment) for kind in ("idle", "stale_lock", "stopped", "checkout_lost")):
             seen["gpus"]["found"][0].update(used_mib=3, utilization=0)
             return
         seen["jobs"]["selfplay"] = 1
-        seen["job_times"] = [
-            {"pid": 9, "start_ticks": int(now), "started_at": now - 900, "kind": "selfplay", "cpu_ticks": 1}
-        ]
+        working = {"pid": 9, "start_ticks": int(now), "started_at": now - 900, "kind": "selfplay", "cpu_ticks": 1}
+        seen["job_times"] = [{**working, "unsaved_seconds": 60.0}]
+        if name in self.active("selfplay_hangs", moment):
+            seen["job_times"] += [{**working, "pid": pid, "unsaved_seconds": 7 * HOUR} for pid in range(10, 25)]
+            seen["jobs"]["selfplay"] = len(seen["job_times"])
+        errors = ["192.0.2.99:8770: timed out"] if name in self.active("leader_port_closed", moment) else []
+        seen["leader_ports"] = {MAC: {"addresses": ["192.0.2.99:8770"], "has_proxy": False, "errors": errors}}
         if name in self.active("trainings_fail", moment):
             error = {**empty_record(LoggedError), "level": "error", "message": "Training failed: hex8_2p"}
             seen["journal"]["errors"] = [
@@ -188,7 +211,9 @@ class MonitoredCluster:
             observed[name]["observation"]["locks"] = [{**lock, "reason": "PID 23817 does not exist"}]
         for name in self.active("gpu_probe_fails", moment):
             observed[name]["observation"]["gpus"].update(found=[], error="no answer within 10 s", timed_out=True)
-        stopped = {*self.active("stale_lock", moment), *self.active("stopped", moment)}
+        for name in self.active("checkout_lost", moment):
+            observed[name]["observation"]["orchestrator"].update(kind=None, present=False)
+        stopped = {name for kind in ("stale_lock", "stopped", "checkout_lost") for name in self.active(kind, moment)}
         silent = {*stopped, *self.active("unheard", moment), *self.active("machine_off", moment)}
         healthy.unheard({**healthy.down(observed, *stopped), MAC: {"observation": {"view": mac}}}, *silent)
         for name in (*self.active("ssh_fails", moment), *self.active("machine_off", moment)):

@@ -31,6 +31,18 @@ FETCH_SECONDS = 200.0
 _Status = t.Literal["pending", "claimed", "running", "completed", "failed", "timeout"]
 
 
+class Result(t.TypedDict):
+    """An item that has completed, finally failed, or timed out. The time is that of the leader's clock."""
+
+    # These are empty if the item does not name them.
+    node: str
+    board: str
+    ended_at: float
+    # This is None if it has completed.
+    error: str | None
+    has_timed_out: bool
+
+
 class WorkType(t.TypedDict):
     """The items of one type of work. Ages are in seconds, and None if no such item is known."""
 
@@ -43,10 +55,9 @@ class WorkType(t.TypedDict):
     running_on: dict[str, float]
     last_created_age: float | None
     last_completed_age: float | None
-    # These have failed or timed out since the last one completed.
-    failed: int
-    last_failed_age: float | None
+    # This is None if an item has completed since the last failure.
     last_error: str | None
+    results: list[Result]
 
 
 class FinishedTraining(t.TypedDict):
@@ -139,6 +150,7 @@ def _summary(items: t.Sequence[Json], now: float) -> WorkType:
 
     created, waiting = newest_first("created_at"), newest_first("created_at", "pending")
     completed, failed = newest_first("completed_at", "completed"), newest_first("completed_at", "failed", "timeout")
+    results = [_result(item) for _age, item in (*completed, *failed)]
     failed = [(age, item) for age, item in failed if not completed or age < completed[0][0]]
     targets = collections.Counter(filter(None, (_target(item, now) for _age, item in waiting)))
     errors = (str(item["error"]) for _age, item in failed if item.get("error"))
@@ -150,9 +162,22 @@ def _summary(items: t.Sequence[Json], now: float) -> WorkType:
         "running_on": last_claims("claimed", "running"),
         "last_created_age": created[0][0] if created else None,
         "last_completed_age": completed[0][0] if completed else None,
-        "failed": len(failed),
-        "last_failed_age": failed[0][0] if failed else None,
         "last_error": next((secrets.mask_text(error)[:300] for error in errors), None),
+        "results": results,
+    }
+
+
+def _result(item: Json) -> Result:
+    config = as_mapping(item.get("config"))
+    board = config.get("config_key")
+    if not board and config.get("board_type") and config.get("num_players"):
+        board = f"{config['board_type']}_{config['num_players']}p"
+    return {
+        "node": _node(item),
+        "board": str(board or "")[:40],
+        "ended_at": epoch_seconds(item.get("completed_at")) or 0.0,
+        "error": None if item["status"] == "completed" else secrets.mask_text(str(item.get("error") or ""))[:300],
+        "has_timed_out": item["status"] == "timeout",
     }
 
 

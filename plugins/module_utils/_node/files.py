@@ -383,6 +383,11 @@ class Files:
         status = self._status(path)
         return status.st_mtime if status else None
 
+    def size(self, path: str) -> int | None:
+        """Return the size of a file in bytes, or None if that is not known."""
+        status = self._status(path)
+        return status.st_size if status else None
+
     def owner(self, path: str) -> Actor | None:
         """Return the owner of a path, or None if it does not exist."""
         metadata = self._status(path)

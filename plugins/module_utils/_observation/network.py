@@ -13,7 +13,7 @@ from .._cluster import self_report
 from .._node import address
 from .._release import installed
 from .._service import cordon, internal_jobs, job_processes
-from . import host, job_times, journal, process
+from . import host, job_times, journal, leader_ports, process
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
 
@@ -73,6 +73,9 @@ def start_candidate_probes(node: ObservedNode) -> None:
         query = functools.partial(probe.probe_candidates, is_upstream=kind == "field")
         # On a busy machine, the probes take longer than their own timeouts.
         _start_query(node, "candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, query, candidates, on_tailscale)
+    if "candidates" in node.requested_probes and (leaders := node.parameters.get("leaders")):
+        timeout = 3 * leader_ports.TOTAL_TIMEOUT
+        _start_query(node, "candidates", timeout, leader_ports.probe, node, leaders, of="leaders")
 
 
 def _query_other_node(
@@ -159,6 +162,7 @@ def collect_results(node: ObservedNode) -> None:
         observation["leader_models"] = {name: one.models for name, one in reports.items() if one.models is not None}
         observation["self_reports"] = {name: probed.condition for name, probed in reports.items() if probed.condition}
         observation["stalls"] = {name: list(probed.stalls) for name, probed in reports.items() if probed.stalls}
+    observation["leader_ports"] = results.get(("candidates", "leaders")) or {}
     if results.get(("candidates", "")):
         from .._cluster import probe
 

@@ -455,7 +455,7 @@ class LoggedError(t.TypedDict):
     level: t.Literal["warning", "error"]
     logger: str
     message: str
-    # These are the last line of its traceback, and the innermost frame in the orchestrator's own code.
+    # These are the last lines of its job or traceback, and the innermost frame outside Python's libraries.
     exception: str | None
     place: str | None
     # It was logged in this many different seconds, from `first` to `last`.
@@ -506,6 +506,17 @@ class JobTime(t.TypedDict):
     started_at: float
     kind: str
     cpu_ticks: int
+    # A self-play job has saved no games for this long. This is None for another job, or if its output is unknown.
+    unsaved_seconds: float | None
+
+
+class LeaderPort(t.TypedDict):
+    """The attempts to connect to the port of a possible leader."""
+
+    addresses: list[str]
+    has_proxy: bool
+    # This is empty if any attempt has succeeded.
+    errors: list[str]
 
 
 class Protection(t.TypedDict):
@@ -602,6 +613,8 @@ class Observation(t.TypedDict):
     work_queues: dict[str, WorkQueue]
     # For each such leader that has listed its models, when each file was written.
     leader_models: dict[str, dict[str, float]]
+    # The result for each node in the option `leaders`.
+    leader_ports: dict[str, LeaderPort]
     # The node's own models. This is None if they could not be read.
     models: list[ModelFile] | None
     # What each of the same nodes reports about its own condition, if it runs RingRift's orchestrator.

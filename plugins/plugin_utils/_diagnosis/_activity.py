@@ -76,6 +76,22 @@ class Trainings(t.TypedDict):
     waited: t.Annotated[Period | None, "its length is the time for which the node had room while trainings waited"]
 
 
+class Tally(t.TypedDict):
+    """The successes or the failures of one type of work, node and board, within about half an hour."""
+
+    kind: str
+    node: t.Annotated[str, "empty if it is unknown"]
+    board: t.Annotated[str, "empty if it is unknown, or the work is no training"]
+    has_failed: bool
+    count: int
+    first_at: float
+    last_at: float
+    error: t.Annotated[str | None, "the last error in the leader's queue"]
+    quote: t.Annotated[str | None, "what the node has logged about the last failure"]
+    search: t.Annotated[str | None, "a text by which to find that in its log"]
+    stream: t.Annotated[str | None, "the failing stream of work that explains these failures"]
+
+
 class Failure(t.TypedDict):
     """The last finding about an outcome that has not succeeded since."""
 
@@ -96,7 +112,8 @@ class Activity(t.TypedDict):
     models: t.Annotated[dict[str, list[Model]], "for each node, its trained models, oldest first"]
     abandonments: Abandonments | None
     trainings: t.Annotated[dict[str, Trainings], "for each node that may train"]
-    failures: t.Annotated[dict[str, Failure], "by the outcome, and its node or type of work"]
+    results: t.Annotated[list[Tally], "the results of the last day's work, oldest first"]
+    failures: t.Annotated[dict[str, Failure], "by the outcome, and its node or stream of work"]
     queue_full: Period | None
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
@@ -118,6 +135,7 @@ def empty() -> Activity:
         "models": {},
         "abandonments": None,
         "trainings": {},
+        "results": [],
         "failures": {},
         "queue_full": None,
         "job_states": {},
@@ -153,6 +171,7 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         "models": first_check["models"],
         "abandonments": first_check["abandonments"],
         "trainings": first_check["trainings"],
+        "results": first_check["results"],
         "failures": first_check["failures"],
         "disabled_work": first_check["disabled_work"],
         "leaders_list": first_check["leaders_list"],

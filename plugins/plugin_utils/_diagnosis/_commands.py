@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import typing as t
 
@@ -21,6 +22,10 @@ CONTAINER_LOG = "/var/log/ringrift/orchestrator.log"
 PACKAGES = {"yaml": "PyYAML", "dotenv": "python-dotenv", "jwt": "PyJWT", "zmq": "pyzmq", "sklearn": "scikit-learn"}
 # The pattern for `grep` and `journalctl` that selects the errors.
 ERROR_LINES = "error|fail"
+# A search for a quoted entry uses its longest part that needs no escaping in a shell or a chat, up to this length.
+_PLAIN_TEXT, _MAX_SEARCH_LENGTH = re.compile(r"\w[\w .,:/=-]*", re.ASCII), 50
+# The cause of a failure is usually among these lines around the match.
+_CONTEXT = "-B 25 -A 10"
 # py-spy is installed here, so that the orchestrator's packages stay as they are.
 PY_SPY_FOLDER = "/var/lib/ringrift-p2p/py-spy"
 # This keeps the two innermost frames of the main thread, and lists the most frequent first.
@@ -49,13 +54,39 @@ def log_command(observation: Observation | None, pattern: str | None = None) -> 
     """
     if not observation:
         return None
-    service = observation["service"]
-    path = service["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
-    journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE_NAME)]
+    path, journal = _log_file(observation), ["journalctl", "-n", "50", "-u", _unit(observation)]
     if path and pattern:
         return _findings.script_on_node(search_command([path], pattern), "reads")
     journal += ["--grep", pattern] if pattern else []
     return _findings.command_on_node(["tail", "-n", "50", path] if path else journal, "reads")
+
+
+def _log_file(observation: Observation) -> str | None:
+    return observation["service"]["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
+
+
+def _unit(observation: Observation) -> str:
+    return str(observation["service"]["name"] or SERVICE_NAME)
+
+
+def quote_command(observation: Observation, quote: str | None) -> Command | None:
+    """Return the command that shows the last places at which a node's log has a quoted text, or else its errors.
+
+    The end of a working orchestrator's log only covers seconds.
+    """
+    path = _log_file(observation)
+    search = find_quote([path] if path else [], quote)
+    if search is None:
+        return log_command(observation, ERROR_LINES)
+    journal = shlex.join(["journalctl", "-u", _unit(observation), "-o", "cat", "--since=-7d"])
+    return _findings.script_on_node(search if path else f"{journal} | {search}", "reads")
+
+
+def find_quote(paths: t.Sequence[str], quote: str | None) -> str | None:
+    """Return the shell command that searches files, or its input, for a quoted text. None if it has no plain part."""
+    text = max(_PLAIN_TEXT.findall(quote or ""), key=len, default="")[:_MAX_SEARCH_LENGTH].strip()
+    words = ["grep -ahF", _CONTEXT, f'-e "{text}"', *map(shlex.quote, paths), "| tail -n 80"]
+    return " ".join(words) if text else None
 
 
 def search_command(paths: t.Sequence[str], pattern: str) -> str:

@@ -82,6 +82,11 @@ class LeaderLog(t.NamedTuple):
         """The last exception before the last exit, if the log has one."""
         return [f"logged before it exited: {self.exit_reason}"] if self.exit_reason else []
 
+    def quote_command(self, quote: str | None) -> Command:
+        """Return the command that shows the last places at which the log has a quoted text, or else its errors."""
+        search = _commands.find_quote(self.paths, quote) if self.paths else None
+        return Command(search, "reads") if search else self.search_command()
+
     def search_command(self, pattern: str = ERROR_LINES) -> Command:
         """Return the command that shows the latest matching lines, or without a log the one that checks again."""
         return Command(_commands.search_command(self.paths, pattern), "reads") if self.paths else DIAGNOSE
@@ -171,12 +176,20 @@ def _error_after_start(log: LocalLog) -> str | None:
 def _exit_reason(log: LocalLog, is_running: bool) -> str | None:
     # The file of stderr comes last, and has the exceptions that nothing has caught.
     for lines in reversed(list(log.files.values())):
-        for line in reversed(_before_exit(lines, is_running)):
+        last_lines = _before_exit(lines, is_running)
+        for number, line in reversed(list(enumerate(last_lines))):
             if any(message in line for message in STOP_MESSAGES):
                 break
             if match := _EXIT_REASON.search(line):
-                return secrets.mask_text(match[0])[: logged_errors.MAX_LENGTH]
+                return logged_errors.end_of([match[0], *_rest_of_message(match[0], last_lines[number + 1 :])])
     return None
+
+
+def _rest_of_message(exception: str, following: t.Iterable[str]) -> t.Iterable[str]:
+    """Return the lines of an exception whose message begins on the next line."""
+    if not exception.rstrip().endswith(":"):
+        return ()
+    return itertools.takewhile(lambda line: orchestrator_log.time_of(line) is None, following)
 
 
 def _before_exit(lines: t.Sequence[str], is_running: bool) -> t.Sequence[str]:

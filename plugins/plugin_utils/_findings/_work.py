@@ -15,7 +15,8 @@ Cause = t.Literal[
     "NO_WORK.not_accepted_recently", "NO_WORK.cut_off", "NO_WORK.unseen_gpu", "NO_WORK.seems_busy", "NO_WORK.unhealthy",
     "NO_WORK.hung_job", "NO_WORK.gpu_unused", "NO_WORK.trainings_fail", "NO_WORK.no_training",
     "NO_WORK.trains_without_gpu", "NO_WORK.training_abandoned", "NO_WORK.training_pushed", "NO_WORK.model_missing",
-    "NO_WORK.model_stranded", "NO_WORK.models_unknown",
+    "NO_WORK.model_stranded", "NO_WORK.models_unknown", "NO_WORK.leader_unreachable",
+    "WORK_STUCK.fails_on_node", "WORK_STUCK.board_fails", "WORK_STUCK.no_data",
     "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.full",
     "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
     "WORK_STUCK.no_history", "TRAINING_KILLED.as_selfplay", "TRAINING_KILLED.at_start", "RECURRING_ERROR.logged",
@@ -25,6 +26,7 @@ Cause = t.Literal[
 OUTCOME_OF: dict[str, str] = {
     "NO_WORK.idle_gpu": "work",
     "NO_WORK.not_accepted": "work",
+    "NO_WORK.leader_unreachable": "work",
     "NO_WORK.cut_off": "work",
     "NO_WORK.unseen_gpu": "work",
     "NO_WORK.seems_busy": "work",
@@ -34,6 +36,8 @@ OUTCOME_OF: dict[str, str] = {
     "NO_WORK.no_training": "training",
     "WORK_STUCK.waiting": "start",
     "WORK_STUCK.failing": "completion",
+    "WORK_STUCK.fails_on_node": "completion on a node",
+    "WORK_STUCK.board_fails": "training of a board",
     "WORK_STUCK.not_filled": "filling",
 }
 
@@ -43,14 +47,16 @@ _FETCH_MODELS = (
     "next training of that board overwrites the original."
 )
 _TRAINS_AGAIN = "It is resolved when the node has finished a training."
+_FAILS_LESS = "It is resolved after a success, once fewer than half fail or an hour has had only successes."
 _FIND_WORKER = "Check that a connected node may do this type of work. The command lists the newest waiting items."
+_FIX_ERROR = "Fix the error in the evidence. The command shows the latest failures."
 _DRAIN = "Find out why nobody takes the most numerous type of work, or make <leader> create less of it."
 
 CAUSES: dict[Cause, Entry] = {
     "NO_WORK.idle_gpu": Entry(
         "high",
         "A ready GPU gets no work",
-        "Read the end of the node's log for jobs that fail at once. If the GPU is idle on purpose, mute <cause> for "
+        "Search the node's log for jobs that fail at once. If the GPU is idle on purpose, mute <cause> for "
         "the node, or set `p2p_idle_limit` to 0.",
         first=SHOW_LOG,
     ),
@@ -89,6 +95,16 @@ CAUSES: dict[Cause, Entry] = {
         first=DIAGNOSE,
         waits=True,
     ),
+    "NO_WORK.leader_unreachable": Entry(
+        "high",
+        "The node can't connect to the leader's port, so it gets no training",
+        "Connect the node to Tailscale, and in userspace mode set `RINGRIFT_SOCKS_PROXY` for its orchestrator. Or give "
+        "<leader> an address that the node reaches (`p2p_public_host`), and open its port in any firewall between "
+        "them. Or make a public node the leader (`p2p_leader`).",
+        "The node may look busy, because it starts self-play by itself. Relays only carry its heartbeats.",
+        first=DIAGNOSE,
+        fails_run=True,
+    ),
     "NO_WORK.cut_off": Entry(
         "high",
         "The node gets no work, because it and the leader do not know each other",
@@ -123,7 +139,7 @@ CAUSES: dict[Cause, Entry] = {
     "NO_WORK.gpu_unused": Entry(
         "high",
         "The node's jobs do not use its GPU",
-        "Read the end of the node's log for jobs that fall back to the CPU. If it is meant to run CPU jobs only, mute "
+        "Search the node's log for jobs that fall back to the CPU. If it is meant to run CPU jobs only, mute "
         "<cause> for the node.",
         first=SHOW_LOG,
     ),
@@ -131,7 +147,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node's trainings keep failing",
         "Fix the error in the evidence. The node's log has the output of each training after `Training failed`.",
-        _TRAINS_AGAIN,
+        _FAILS_LESS,
         first=SHOW_LOG,
     ),
     "NO_WORK.no_training": Entry(
@@ -198,11 +214,17 @@ CAUSES: dict[Cause, Entry] = {
         first=_HISTORY,
     ),
     "WORK_STUCK.delayed": Entry("medium", "A type of work has been waiting for long", _FIND_WORKER, first=_HISTORY),
-    "WORK_STUCK.failing": Entry(
-        "high",
-        "A type of work keeps failing",
-        "Fix the error in the evidence. The command lists the latest failures, except timeouts.",
-        "It is resolved when such an item completes.",
+    "WORK_STUCK.failing": Entry("high", "A type of work keeps failing", _FIX_ERROR, _FAILS_LESS, first=_HISTORY),
+    "WORK_STUCK.fails_on_node": Entry(
+        "high", "A type of work keeps failing on the node", _FIX_ERROR, _FAILS_LESS, first=_HISTORY
+    ),
+    "WORK_STUCK.board_fails": Entry(
+        "high", "The trainings of a board keep failing", _FIX_ERROR, _FAILS_LESS, first=_HISTORY
+    ),
+    "WORK_STUCK.no_data": Entry(
+        "medium",
+        "A board can't train, because it has no training data",
+        "Wait if the board is new. Otherwise, find out why the leader exports no data for it.",
         first=_HISTORY,
     ),
     "WORK_STUCK.full": Entry("medium", "The leader's queue is full, so it rejects new work", _DRAIN, first=DIAGNOSE),

@@ -51,6 +51,8 @@ class ProbePlan(t.TypedDict):
     # The addresses of the nodes that the `askers` query over HTTP.
     others: dict[str, list[str]]
     askers: list[str]
+    # The addresses of the nodes that may lead. Every node tries their ports.
+    possible_leaders: dict[str, list[str]]
     in_maintenance: list[str]
 
 

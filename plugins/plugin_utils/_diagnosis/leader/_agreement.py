@@ -80,7 +80,8 @@ def check_forced_leader(node: NodeView) -> list[Finding]:
     if len(forced) < MIN_FORCED:
         return _repeated_takeovers(node)
     evidence = [f"its log shows {len(forced)} requests to /election/force_leader in the last five minutes"]
-    return [_findings.make("LEADER_FORCED.by_requests", node.name, evidence, first=_commands.log_command(observation))]
+    search = _commands.log_command(observation, "force_leader")
+    return [_findings.make("LEADER_FORCED.by_requests", node.name, evidence, first=search)]
 
 
 def _repeated_takeovers(node: NodeView) -> list[Finding]:

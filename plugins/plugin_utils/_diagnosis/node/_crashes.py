@@ -110,7 +110,7 @@ def _loop_findings(node: NodeView, crashes: t.Sequence[Exit], evidence: list[str
         names, rollback = _names_of(change), _rollback_command(change)
         yield _findings.make("RESTART_LOOP.after_change", node.name, evidence + comparison, names, first=rollback)
         return
-    show_log = _commands.log_command(node.observation)
+    show_log = _log_command(node.observation, crashes)
     yield _findings.make("RESTART_LOOP.crashing", node.name, evidence + comparison, first=show_log)
     if not responds(node.observation) and (bug := _bug_at_start(crashes)):
         yield _findings.make("IMPORTS_BROKEN.bug", node.name, [bug])
@@ -130,7 +130,13 @@ def _crash_finding(node: NodeView, crashes: t.Sequence[Exit]) -> Finding:
     evidence, names = _evidence(observation, crashes), _names_of(change) if change else None
     # The terminal only shows the first three lines.
     evidence[2:2] = comparison
-    return _findings.make(cause, node.name, evidence, names, first=_commands.log_command(observation))
+    return _findings.make(cause, node.name, evidence, names, first=_log_command(observation, crashes))
+
+
+def _log_command(observation: Observation, crashes: t.Sequence[Exit]) -> Command | None:
+    """Return the command that shows the last crash. The next process has written to the log since."""
+    error = crashes[-1]["error"] if crashes else None
+    return _commands.quote_command(observation, error) if error else _commands.log_command(observation)
 
 
 def _rollback_command(change: LastChange) -> Command:

@@ -16,36 +16,50 @@ from .. import _activity, _commands
 from .._activity import Period
 from .._view import ClusterView
 from ..node import _gpus
-from . import _leaders_list, _logs, _requests
+from . import _leader_port, _leaders_list, _logs, _requests, _shares
 from ._workers import Work, disabled_work, takes_work, work_of
 
 #: An empty queue and CPU jobs are no faults, unless GPUs stay unused for this multiple of `p2p_idle_limit`.
 LONG_IDLE_FACTOR = 6  # NO_WORK.gpu_unused
+#: A running self-play job has failed if it has saved no games for this long.
+UNSAVED_SECONDS = 21600.0  # NO_WORK.hung_job
 SHOWN_JOBS = 3
 # Without these probes, it is unknown whether a node has ready GPUs that are idle.
 _GPU_PROBES: frozenset[ProbeName] = frozenset(("jobs", "gpus", "orchestrator", "torch"))
 
 
+class _HungJob(t.NamedTuple):
+    job: JobTime
+    symptom: str
+
+
 def check_progress(view: ClusterView) -> t.Iterator[Finding]:
-    """Report jobs that use no CPU time."""
+    """Report jobs that use no CPU time, or save no games."""
     work = work_of(view)
     for name, node in work.nodes.items():
         if hung := _hung_jobs(view, work, name):
-            evidence = [
-                f"its {job['kind']} job with PID {job['pid']} has used no CPU time for {_text.format_duration(seconds)}"
-                for job, seconds in hung[:SHOWN_JOBS]
-            ]
-            command = _commands.traceback_command(node, hung[0][0]["pid"]) or _commands.log_command(node)
-            yield _findings.make("NO_WORK.hung_job", name, evidence, first=command)
+            evidence = [f"its {job['kind']} job with PID {job['pid']} has {symptom}" for job, symptom in hung]
+            if len(hung) > 1:
+                evidence.insert(0, f"{len(hung)} of its {len(node['job_times'])} jobs hang")
+            command = _commands.traceback_command(node, hung[0].job["pid"]) or _commands.log_command(node)
+            yield _findings.make("NO_WORK.hung_job", name, evidence[:SHOWN_JOBS], first=command)
 
 
-def _hung_jobs(view: ClusterView, work: Work, name: str) -> list[tuple[JobTime, float]]:
-    """Return the jobs that hang, each with the seconds for which it has."""
+def _hung_jobs(view: ClusterView, work: Work, name: str) -> list[_HungJob]:
+    """Return the jobs that hang, unless they are a small share of the node's self-play."""
     states, jobs = view.activity["job_states"].get(name, {}), work.nodes[name]["job_times"]
-    still = ((job, _activity.length(states.get(_activity.job_state(job)))) for job in jobs)
-    hung = [(job, seconds) for job, seconds in still if seconds >= work.limit]
-    # RingRift ends a single self-play job that hangs, while the others keep the GPU busy.
-    return hung if len(hung) == len(jobs) or any(job["kind"] != "selfplay" for job, _seconds in hung) else []
+    hung = []
+    for job in jobs if work.limit < float("inf") else ():
+        still, unsaved = _activity.length(states.get(_activity.job_state(job))), job["unsaved_seconds"] or 0.0
+        if still >= work.limit:
+            hung.append(_HungJob(job, f"used no CPU time for {_text.format_duration(still)}"))
+        elif unsaved >= UNSAVED_SECONDS:
+            hung.append(_HungJob(job, f"saved no games for {_text.format_duration(unsaved)}"))
+    selfplay = sum(job["kind"] == "selfplay" for job in jobs)
+    is_only_selfplay = all(job["kind"] == "selfplay" for job, _symptom in hung)
+    # RingRift kills a single self-play job that hangs, while the others keep the GPU busy.
+    is_minor = is_only_selfplay and len(hung) < len(jobs) and not _shares.is_too_many(len(hung), selfplay)
+    return [] if is_minor else hung
 
 
 def unused_gpus(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
@@ -55,8 +69,9 @@ def unused_gpus(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]
         is_explained = _activity.length(view.activity["idle"].get(name)) >= work.limit or _hung_jobs(view, work, name)
         if unused >= LONG_IDLE_FACTOR * work.limit and not is_explained:
             evidence = [f"jobs have run, but no GPU computed at any check in the last {_text.format_duration(unused)}"]
-            evidence += _logs.current_error(node)
-            yield name, _findings.make("NO_WORK.gpu_unused", name, evidence, first=_commands.log_command(node))
+            logged = _logs.current_error(node)
+            command = _commands.quote_command(node, logged.text)
+            yield name, _findings.make("NO_WORK.gpu_unused", name, [*evidence, *logged.evidence], first=command)
 
 
 def computes(view: ClusterView, work: Work, name: str, _since: float = 0.0) -> bool:
@@ -78,7 +93,7 @@ def idle_gpus(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
         if held := _held_memory(node):
             evidence.append(f"{held} MiB of GPU memory are in use")
             yield name, _findings.make("NO_WORK.held_memory", name, evidence)
-        elif is_unserved:
+        elif is_unserved or _leader_port.is_reported(view, work, name):
             continue
         elif work.queue and not waiting and seconds < LONG_IDLE_FACTOR * work.limit:
             yield name, _findings.make("NO_WORK.nothing_waits", name, evidence)

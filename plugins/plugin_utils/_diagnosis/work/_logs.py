@@ -9,6 +9,7 @@ it harms, whatever words it has.
 
 from __future__ import annotations
 
+import functools
 import re
 import typing as t
 
@@ -42,6 +43,13 @@ _BROKEN_HEARTBEATS = re.compile(
 )
 
 
+class Quote(t.NamedTuple):
+    """The evidence from a log, and a text by which to find it there."""
+
+    evidence: t.Sequence[str] = ()
+    text: str | None = None
+
+
 @for_each_node
 def find(node: NodeView) -> t.Iterator[Finding]:
     """Report the recurring errors of a managed node."""
@@ -58,7 +66,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             yield finding
             return
     yield from evaluate(
-        name, entries, now, view.report_of(name), _commands.log_command(observation, _commands.ERROR_LINES)
+        name, entries, now, view.report_of(name), functools.partial(_commands.quote_command, observation)
     )
 
 
@@ -66,30 +74,42 @@ def find_on_leader(view: ClusterView) -> t.Iterator[Finding]:
     """Report the recurring errors of an unmanaged leader. Its log is only known if the check runs there."""
     leader, log = view.checked_leader, view.leader_log
     if leader and not view.is_managed(leader) and (report := view.report_of(leader)):
-        yield from evaluate(leader, log.errors, log.read_at, report, log.search_command())
+        yield from evaluate(leader, log.errors, log.read_at, report, log.quote_command)
 
 
 def evaluate(
-    name: str, entries: t.Iterable[LoggedError], now: float, report: SelfReport | None, command: Command | None
+    name: str,
+    entries: t.Iterable[LoggedError],
+    now: float,
+    report: SelfReport | None,
+    search: t.Callable[[str | None], Command | None],
 ) -> t.Iterator[Finding]:
     """Return the findings from an orchestrator's log, and from what it reports about its background loops."""
     has_started = report is not None and (report["uptime_seconds"] or 0.0) >= STARTUP_SECONDS
     loops = [
-        f"{loop['name']} {'has stopped' if loop['stopped'] else 'keeps failing'}: {loop['error'] or 'no message'}"
+        loop
         for loop in (report["loops"]["failing"] if report and report["loops"] and has_started else ())
         if loop["stopped"] or loop["failures"] >= MIN_FAILED_RUNS
     ]
     if loops:
-        yield _findings.make("RECURRING_ERROR.loop", name, loops[:SHOWN_ERRORS], first=command)
+        evidence = [
+            f"{loop['name']} {'has stopped' if loop['stopped'] else 'keeps failing'}: {loop['error'] or 'no message'}"
+            for loop in loops[:SHOWN_ERRORS]
+        ]
+        yield _findings.make(
+            "RECURRING_ERROR.loop", name, evidence, first=search(loops[0]["error"] or loops[0]["name"])
+        )
     errors = [entry for entry in entries if _recurs(entry, now) and (entry["level"] == "error" or entry["exception"])]
     if errors:
+        command = search(quote_of(errors[0]).text)
         yield _findings.make("RECURRING_ERROR.logged", name, map(_evidence, errors[:SHOWN_ERRORS]), first=command)
 
 
 @for_each_node
 def check_killed_trainings(node: NodeView) -> t.Iterator[Finding]:
     """Report the trainings that RingRift's two orphan cleaners have killed."""
-    lines, command = node.observation["resources"]["killed_jobs"], _commands.log_command(node.observation)
+    lines = node.observation["resources"]["killed_jobs"]
+    command = _commands.quote_command(node.observation, "Killed orphan")
     if at_start := [line for line in lines if "[OrphanReaper]" in line]:
         yield _findings.make("TRAINING_KILLED.at_start", node.name, at_start, first=command)
     if by_path := [line for line in lines if line not in at_start]:
@@ -109,12 +129,23 @@ def refusals(view: ClusterView, work: Work, names: t.Iterable[str]) -> list[str]
     return [f"the leader has refused work to {name}: {reasons[name]}" for name in names if name in reasons]
 
 
-def quote_matching(entries: t.Iterable[LoggedError], pattern: str, now: float | None = None) -> list[str]:
-    """Return the most frequent entry that matches a pattern, as evidence. With `now`, it has to recur until then."""
-    matching = (entry for entry in entries if re.search(pattern, _quote(entry), re.IGNORECASE))
-    recurring = (entry for entry in matching if now is None or _recurs(entry, now))
+def quote_of(entry: LoggedError) -> Quote:
+    """Quote an entry. A job's output is long and ends with the cause, so a search is for that end."""
+    text = (entry["exception"] or entry["message"]).partition(logged_errors.LINE_SEPARATOR)[0]
+    return Quote([f"logged {_evidence(entry)}"], text)
+
+
+def matching(entries: t.Iterable[LoggedError], pattern: str, now: float | None = None) -> Quote:
+    """Quote the most frequent entry that matches a pattern. With `now`, it has to recur until then."""
+    matches = (entry for entry in entries if re.search(pattern, _quote(entry), re.IGNORECASE))
+    recurring = (entry for entry in matches if now is None or _recurs(entry, now))
     entry = max(recurring, key=lambda entry: entry["count"], default=None)
-    return [f"logged {_evidence(entry)}"] if entry else []
+    return quote_of(entry) if entry else Quote()
+
+
+def quote_matching(entries: t.Iterable[LoggedError], pattern: str, now: float | None = None) -> list[str]:
+    """Return the entry that `matching` selects, as evidence."""
+    return list(matching(entries, pattern, now).evidence)
 
 
 def related_entry(observation: Observation, pattern: str) -> list[str]:
@@ -122,11 +153,11 @@ def related_entry(observation: Observation, pattern: str) -> list[str]:
     return quote_matching(observation["journal"]["errors"], pattern, observation["time"])
 
 
-def current_error(observation: Observation) -> list[str]:
-    """Return the recurring entry that is most likely to explain why a node does no work, as evidence."""
-    entries = observation["journal"]["errors"]
-    errors = (entry for entry in entries if entry["level"] == "error" or entry["exception"])
-    return quote_matching(errors, "", observation["time"]) or related_entry(observation, "job|work")
+def current_error(observation: Observation) -> Quote:
+    """Quote the recurring entry that is most likely to explain why a node does no work."""
+    entries, now = observation["journal"]["errors"], observation["time"]
+    error = matching((entry for entry in entries if entry["level"] == "error" or entry["exception"]), "", now)
+    return error if error.evidence else matching(entries, "job|work", now)
 
 
 def last_error(entries: t.Sequence[LoggedError]) -> list[str]:

@@ -19,7 +19,7 @@ from ..._findings._findings import Finding
 from ..._findings._work import OUTCOME_OF
 from .._activity import Failure
 from .._view import ClusterView
-from . import _jobs, _queue, _requests, _trainings
+from . import _jobs, _leader_port, _queue, _requests, _streams, _trainings
 from ._workers import Work, takes_work, work_of
 
 #: A failed outcome without a success is reported for this long after a check has last seen it fail.
@@ -29,20 +29,22 @@ CHECK_SECONDS = 120.0
 
 
 class Outcome(t.NamedTuple):
-    """One result of the cluster's work. Its subjects are nodes, or types of work."""
+    """One result of the cluster's work. Its subjects are nodes, or streams of work."""
 
     failures: t.Callable[[ClusterView, Work], t.Iterable[tuple[str, Finding]]]
     # Whether it has succeeded for a subject since a time, or is no longer expected.
     has_ended: t.Callable[[ClusterView, Work, str, float], bool]
 
 
+# If several report the same outcome of a node, the first one has the most specific cause.
 OUTCOMES = {
+    "connection": Outcome(_leader_port.failures, _leader_port.has_connected),
     "request": Outcome(_requests.failures, _requests.has_ended),
     "job": Outcome(_jobs.idle_gpus, _jobs.has_job),
     "computing": Outcome(_jobs.unused_gpus, _jobs.computes),
+    "completion": Outcome(_streams.failures, _streams.has_succeeded),
     "training": Outcome(_trainings.failures, _trainings.has_ended),
     "filling": Outcome(_queue.unfilled_queue, _queue.was_filled),
-    "completion": Outcome(_queue.failing_types, _queue.has_completed),
     "start": Outcome(_queue.waiting_types, _queue.has_started),
 }
 
@@ -83,11 +85,18 @@ def updated(view: ClusterView, work: Work) -> dict[str, Failure]:
 
 
 def _current(view: ClusterView, work: Work) -> dict[str, Finding]:
-    return {
-        f"{name} {subject}": finding
-        for name, outcome in OUTCOMES.items()
-        for subject, finding in outcome.failures(view, work)
-    }
+    findings: dict[str, Finding] = {}
+    for name, outcome in OUTCOMES.items():
+        explained = {_outcome_on_node(finding) for finding in findings.values()} - {None}
+        for subject, finding in outcome.failures(view, work):
+            if _outcome_on_node(finding) not in explained:
+                findings[f"{name} {subject}"] = finding
+    return findings
+
+
+def _outcome_on_node(finding: Finding) -> tuple[str, str] | None:
+    outcome = OUTCOME_OF.get(finding["cause_name"])
+    return (outcome, finding["node"]) if outcome and finding["node"] else None
 
 
 def _lasts(key: str, failure: Failure, view: ClusterView, work: Work) -> bool:
@@ -102,4 +111,4 @@ def _lasts(key: str, failure: Failure, view: ClusterView, work: Work) -> bool:
     if name not in work.nodes:
         return name in view.members and not (name in view.observed and view.observed[name]["halted"])
     is_expected = takes_work(work.nodes[name], view.cluster["hosts"][name])
-    return is_expected and not has_ended(view, work, name, since)
+    return is_expected and not has_ended(view, work, subject, since)

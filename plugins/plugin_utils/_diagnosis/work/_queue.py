@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report work that waits or keeps failing in the queue of RingRift's leader. Pure."""
+"""Report work that waits in the queue of RingRift's leader. Pure."""
 
 from __future__ import annotations
 
@@ -29,14 +29,10 @@ DELAYED_SECONDS = 3600.0  # WORK_STUCK.delayed
 MIN_DELAYED_SECONDS = 300.0
 # A worker with room for a job asks every 10 s, so this many seconds are a long wait for an item.
 LONG_WAIT_SECONDS = 900.0
-#: A type of work alerts once this many items in a row have failed.
-MIN_FAILURES = 3  # WORK_STUCK.failing
 # A node has fetched the data for a training, and started its process, within this many seconds.
 PREPARATION_SECONDS = 1800.0
 #: The queue counts as full from this many waiting items. The leader rejects new work from 1,000.
 FULL_ITEMS = 950  # WORK_STUCK.full
-# RingRift also reports a tournament that it skips for lack of models in this way.
-_SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
 
 
 def check_queue(view: ClusterView) -> t.Iterator[Finding]:
@@ -55,7 +51,7 @@ def check_queue(view: ClusterView) -> t.Iterator[Finding]:
         evidence = f"/status of {work.leader} counts items, but /work/history is empty"
         yield _findings.make("WORK_STUCK.no_history", None, [evidence], names)
     elif work.queue and (period := view.activity["queue_full"]):
-        cause: Cause = "WORK_STUCK.stays_full" if _activity.length(period) >= _delay(work) else "WORK_STUCK.full"
+        cause: Cause = "WORK_STUCK.stays_full" if _activity.length(period) >= delay(work) else "WORK_STUCK.full"
         counts = sorted(((items["waiting"], kind) for kind, items in work.types.items()), reverse=True)
         waiting = ", ".join(f"{count} {kind}" for count, kind in counts[:3])
         yield _findings.make(cause, None, [f"waiting items: {waiting}", *_rejections(view, work)], names)
@@ -101,38 +97,20 @@ def full_period(view: ClusterView, work: Work) -> Period | None:
     if work.queue is None:
         return view.earlier["queue_full"]
     is_full = sum(items["waiting"] for items in work.types.values()) >= FULL_ITEMS or _rejections(view, work)
-    return _activity.extended(view.earlier["queue_full"], work.now, _delay(work)) if is_full else None
-
-
-def failing_types(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
-    """Yield each type of work that keeps failing."""
-    for kind, items in work.types.items() if not work.is_halted else ():
-        if _keeps_failing(view, work, kind):
-            evidence = [f"the last {items['failed']} {kind} items have failed", *_last_error(work, kind)]
-            evidence += _job_error(work, kind)
-            command = _history_command(view, work, "failed")
-            yield kind, _findings.make("WORK_STUCK.failing", None, evidence, first=command)
-
-
-def has_completed(view: ClusterView, work: Work, kind: str, since: float) -> bool:
-    """Return whether an item has completed after the failures. A long training does so without its item."""
-    items = work.types.get(kind)
-    if items and items["last_completed_age"] is not None and items["failed"] < MIN_FAILURES:
-        return True
-    return kind == "training" and _last_finished_training(view) > since
+    return _activity.extended(view.earlier["queue_full"], work.now, delay(work)) if is_full else None
 
 
 def waiting_types(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
     """Yield each type of work that waits while none of it is done."""
     for kind, items in work.types.items() if not work.is_halted else ():
         waited = _activity.length(view.activity["waiting"].get(kind))
-        if waited >= _delay(work):
+        if waited >= delay(work):
             count, duration = _text.pluralize(items["waiting"], f"{kind} item"), _text.format_duration(waited)
             reserved = [f"{number} of them are reserved for {name}" for name, number in items["reserved_for"].items()]
             evidence = [f"{count} waiting; none has run or completed for {duration}", *_last_error(work, kind)]
             evidence += [*reserved[:1], *_leaders_reasons(view, work)]
             cause: Cause = "WORK_STUCK.waiting" if waited >= STUCK_SECONDS else "WORK_STUCK.delayed"
-            yield kind, _findings.make(cause, None, evidence, first=_history_command(view, work, "pending"))
+            yield kind, _findings.make(cause, None, evidence, first=history_command(view, work, "pending"))
 
 
 def has_started(view: ClusterView, work: Work, kind: str, since: float) -> bool:
@@ -163,23 +141,9 @@ def _last_error(work: Work, kind: str) -> list[str]:
     return [f"last error of {kind}: {error}"] if error else []
 
 
-def _delay(work: Work) -> float:
+def delay(work: Work) -> float:
+    """Return the seconds for which a problem of the queue must last."""
     return min(max(work.limit, MIN_DELAYED_SECONDS), DELAYED_SECONDS)
-
-
-def _keeps_failing(view: ClusterView, work: Work, kind: str) -> bool:
-    items = work.types[kind]
-    # Missing data is reported at once, but the success of a long training with other data never is.
-    has_trained = work.now - (view.activity["trained_at"] or 0.0) < DELAYED_SECONDS
-    others_succeed = has_trained and (items["last_error"] or "").startswith("no_training_data")
-    is_excused = others_succeed or (kind, items["last_error"]) == _SKIPPED_TOURNAMENT
-    return items["failed"] >= MIN_FAILURES and (items["last_failed_age"] or 0.0) <= STUCK_SECONDS and not is_excused
-
-
-def _job_error(work: Work, kind: str) -> list[str]:
-    """Return what a worker has logged about such a job. The queue often has only its exit status."""
-    quotes = ((name, _logs.quote_matching(node["journal"]["errors"], f"^{kind} ")) for name, node in work.nodes.items())
-    return [f"{name} {lines[0]}" for name, lines in quotes if lines][:1]
 
 
 def _leaders_reasons(view: ClusterView, work: Work) -> list[str]:
@@ -194,7 +158,8 @@ def _leaders_reasons(view: ClusterView, work: Work) -> list[str]:
     return reasons + _logs.refusals(view, work, work.nodes)[:2]
 
 
-def _history_command(view: ClusterView, work: Work, status: str) -> Command | None:
+def history_command(view: ClusterView, work: Work, status: str) -> Command | None:
+    """Return the command that lists the leader's newest items with a status."""
     host = view.cluster["hosts"].get(work.leader or "")
     for address in _reachability.addresses(host) if host else ():
         url = f"http://{address}/work/history?status={status}&limit=5"

@@ -20,7 +20,7 @@ from .. import _activity, _commands
 from .._activity import Period
 from .._view import ClusterView
 from ..node import _gpus
-from . import _leaders_list, _logs, _queue
+from . import _leader_port, _leaders_list, _logs, _queue
 from ._workers import Work, disabled_work, takes_work
 
 #: From this GPU utilization, RingRift's worker asks for no work.
@@ -44,6 +44,8 @@ def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
     """Yield each worker with room for a job whose requests the leader does not accept."""
     for name, period in view.activity["unserved"].items():
         if not (work.queue and name in work.nodes) or _leaders_list.pending_change(view, name):
+            continue
+        if _leader_port.is_reported(view, work, name):
             continue
         reason = _why_unserved(view, work, name) if _asks_for_work(view, work, name) else None
         if reason and _activity.length(period) >= work.limit:
@@ -117,8 +119,9 @@ def explained(view: ClusterView, work: Work, name: str, cause: Cause, evidence: 
     obstacle = next(_obstacles(view, work, name), None)
     if obstacle:
         return _findings.make(obstacle.cause, name, [obstacle.evidence, *evidence], names)
-    logged = _logs.refusals(view, work, [name]) or _logs.current_error(node)
-    return _findings.make(cause, name, [*evidence, *logged], names, first=_commands.log_command(node))
+    logged = _logs.current_error(node)
+    reasons = _logs.refusals(view, work, [name]) or logged.evidence
+    return _findings.make(cause, name, [*evidence, *reasons], names, first=_commands.quote_command(node, logged.text))
 
 
 def _obstacles(view: ClusterView, work: Work, name: str) -> t.Iterator[Obstacle]:

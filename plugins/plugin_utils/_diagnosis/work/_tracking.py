@@ -11,7 +11,7 @@ from ....module_utils._observation.schema import Observation
 from .._activity import Activity
 from .._view import ClusterView
 from ..node import _gpus
-from . import _abandoned, _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _trainings
+from . import _abandoned, _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _results, _streams, _trainings
 from ._workers import disabled_work, work_of
 
 
@@ -39,7 +39,9 @@ def with_activity(view: ClusterView) -> ClusterView:
     activity["models"] = _models.updated(view._replace(activity=activity), work)
     activity["abandonments"] = _abandoned.with_deliveries(view._replace(activity=activity), work)
     activity["waiting"] = _queue.waiting_periods(view._replace(activity=activity), work)
+    activity["results"] = _results.updated(view._replace(activity=activity), work)
     activity["trainings"] = _trainings.updated(view._replace(activity=activity), work)
+    activity["results"] = _streams.with_streams(view._replace(activity=activity), work)
     activity["failures"] = _outcomes.updated(view._replace(activity=activity), work)
     return view._replace(activity=activity)
 

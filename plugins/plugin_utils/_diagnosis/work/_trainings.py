@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fourth outcome: when did a GPU last finish a training, while some waited or it attempted some? Pure.
+"""The fourth outcome: when did a GPU last finish a training, while some waited? Pure.
 
-Each node is evaluated by itself, because another one's success hides its failures in the leader's queue.
+Each node is evaluated by itself, because the leader's queue keeps moving while another one trains.
 """
 
 from __future__ import annotations
@@ -19,51 +19,35 @@ from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._findings._work import OUTCOME_OF
 from .. import _activity, _commands
-from .._activity import Trainings
+from .._activity import Tally, Trainings
 from .._view import ClusterView
 from ..node import _gpus
 from . import _leaders_list, _logs, _queue
 from ._workers import Work, disabled_work, takes_work, work_of
 
-#: A node alerts once this many of its trainings have failed, and it has finished none for `p2p_idle_limit`.
-MIN_FAILURES = 3  # NO_WORK.trainings_fail
 #: A node alerts if it had room for a waiting training for this multiple of `p2p_idle_limit`, and finished none.
 WAIT_FACTOR = 6  # NO_WORK.no_training
 # A node that may not train returns the item within this many seconds.
 RETURN_SECONDS = 60.0
-# The log and the leader's queue record the same failure within this many seconds.
-SAME_FAILURE = 60.0
-# The orchestrator logs one of these when a training that it has claimed fails.
-_FAILED = re.compile(r"Training (failed: |subprocess error|data too small|data still corrupt)|Refusing from-random")
 # Every node fails a board that has no data yet, so that only shows that the node has tried.
 _NO_DATA = re.compile(r"Training data not found|no_training_data")
 
 
-class _Attempts(t.NamedTuple):
-    """The failed trainings that one source shows."""
-
-    number: int
-    last_at: float
-    error: str | None
-
-
 def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
-    """Yield each node whose trainings keep failing, or that gets none of those that wait."""
+    """Yield each node that gets none of the trainings that wait."""
     for name, node in work.nodes.items():
         known = view.activity["trainings"].get(name)
-        if known is None or not _has_ready_gpu(view, name) or not work.has_room(name):
+        if known is None or not has_ready_gpu(view, name) or not work.has_room(name):
             continue
         finished_at, waited = known["finished_at"], _activity.length(known["waited"])
         evidence = ["no check has seen it finish a training"]
         if finished_at:
             evidence = [f"it has finished no training for {_text.format_duration(work.now - finished_at)}"]
-        show_log = _commands.log_command(node)
-        if known["failures"] >= MIN_FAILURES and work.now - (finished_at or 0.0) >= work.limit:
-            evidence = [f"{evidence[0]}, and {known['failures']} have failed", *filter(None, [known["error"]])]
-            yield name, _findings.make("NO_WORK.trainings_fail", name, evidence, first=show_log)
-        elif waited >= WAIT_FACTOR * work.limit and not _gets_no_work(view, name):
+        if waited >= WAIT_FACTOR * work.limit and not _gets_no_work(view, name):
             evidence.append(f"trainings have waited for {_text.format_duration(waited)} while it had room for one")
-            evidence += _logs.refusals(view, work, [name]) or _logs.related_entry(node, "training")
+            logged = _logs.matching(node["journal"]["errors"], "training", node["time"])
+            evidence += _logs.refusals(view, work, [name]) or logged.evidence
+            show_log = _commands.quote_command(node, logged.text)
             names = {"leader": work.leader or "the leader"}
             yield name, _findings.make("NO_WORK.no_training", name, evidence, names, first=show_log)
 
@@ -95,19 +79,20 @@ def check_missing_gpu(view: ClusterView) -> t.Iterator[Finding]:
             yield _findings.make("NO_WORK.trains_without_gpu", name, evidence, {"leader": work.leader or "the leader"})
 
 
-def _has_ready_gpu(view: ClusterView, name: str) -> bool:
+def has_ready_gpu(view: ClusterView, name: str) -> bool:
+    """Return whether a checked node has a GPU that can train."""
     gpus = _gpus.count(view.observed[name], view.cluster["hosts"][name])
     return bool(gpus and gpus["ready"])
 
 
 def updated(view: ClusterView, work: Work) -> dict[str, Trainings]:
-    """Return the trainings of each node that may train. `view.activity` must have this check's models."""
+    """Return the trainings of each node that may train. `view.activity` must have this check's results."""
     result = {name: known for name, known in view.earlier["trainings"].items() if name in view.members}
     for name, node in work.nodes.items():
         host = view.cluster["hosts"][name]
         if "training" in disabled_work(host) or not takes_work(node, host):
             result.pop(name, None)
-        elif name in result or _has_ready_gpu(view, name):
+        elif name in result or has_ready_gpu(view, name):
             result[name] = _extended(result.get(name), view, work, name)
     return result
 
@@ -116,26 +101,32 @@ def _extended(earlier: Trainings | None, view: ClusterView, work: Work, name: st
     node = work.nodes[name]
     known = earlier or Trainings(finished_at=None, failures=0, failed_at=None, error=None, waited=None)
     ends = [model["ended_at"] for model in view.activity["models"].get(name, ()) if model["state"] != "training"]
-    ends += [item["completed_at"] for item in work.trainings_of(name) if _has_model(item, node, work)]
+    ends += [item["completed_at"] for item in work.trainings_of(name) if has_model(item, node, work)]
     finished_at = min(work.now, max([known["finished_at"] or 0.0, *ends]))
     if finished_at > (known["finished_at"] or 0.0):
         known = Trainings(finished_at=finished_at, failures=0, failed_at=None, error=None, waited=None)
-    for attempts in (*_queued_failures(work, name, finished_at), *_logged_failures(node, finished_at)):
-        is_new = attempts.last_at > (known["failed_at"] or 0.0) + SAME_FAILURE
-        known = {
-            **known,
-            "failures": max(known["failures"] + is_new, attempts.number),
-            "failed_at": max(known["failed_at"] or 0.0, attempts.last_at),
-            "error": attempts.error or known["error"],
-        }
+    if failed := _failures_since(view, name, finished_at):
+        last, count = failed[-1], sum(tally["count"] for tally in failed)
+        error = last["error"] or last["quote"]
+        known = {**known, "failures": max(known["failures"], count), "failed_at": last["last_at"], "error": error}
     has_tried = any(_NO_DATA.match(entry["message"]) for entry in node["journal"]["errors"])
     is_passed_over = (has_tried or _queue.has_training_for(work, name)) and work.has_room(name)
-    if is_passed_over and _has_ready_gpu(view, name):
+    if is_passed_over and has_ready_gpu(view, name):
         return {**known, "waited": _activity.extended(known["waited"], work.now, 0.0)}
     return {**known, "waited": _activity.paused(known["waited"], work.now) if known["waited"] else None}
 
 
-def _has_model(item: FinishedTraining, node: Observation, work: Work) -> bool | None:
+def _failures_since(view: ClusterView, name: str, since: float) -> list[Tally]:
+    trainings = (tally for tally in view.activity["results"] if (tally["kind"], tally["node"]) == ("training", name))
+    return [tally for tally in trainings if tally["has_failed"] and tally["last_at"] > since and not lacks_data(tally)]
+
+
+def lacks_data(tally: Tally) -> bool:
+    """Return whether trainings have failed because their board has no data."""
+    return _NO_DATA.match(tally["error"] or "") is not None
+
+
+def has_model(item: FinishedTraining, node: Observation, work: Work) -> bool | None:
     """Return whether a training has written a model, or None if that is unknown. One may complete without any."""
     if item["error"] is not None or not item["model"]:
         return item["error"] is None
@@ -145,26 +136,3 @@ def _has_model(item: FinishedTraining, node: Observation, work: Work) -> bool | 
         if os.path.basename(file["path"]) == item["model"] and file["modified"]:
             return file["modified"] >= item["claimed_at"]
     return None if work.models is None else work.models.get(item["model"], 0.0) >= item["claimed_at"]
-
-
-def _queued_failures(work: Work, name: str, since: float) -> t.Iterator[_Attempts]:
-    """Yield the node's failures in the leader's queue, which only names the node of an item's last attempt."""
-    items = [
-        item
-        for item in work.trainings_of(name)
-        if item["completed_at"] > since
-        and _has_model(item, work.nodes[name], work) is False
-        and not _NO_DATA.match(item["error"] or "")
-    ]
-    if items:
-        last = max(items, key=lambda item: item["completed_at"])
-        error = "it completed without writing a model" if last["error"] is None else last["error"]
-        yield _Attempts(len(items), last["completed_at"], error)
-
-
-def _logged_failures(node: Observation, since: float) -> t.Iterator[_Attempts]:
-    """Yield the failures in the end of the node's log."""
-    for entry in sorted(node["journal"]["errors"], key=lambda entry: entry["last"]):
-        if _FAILED.match(entry["message"]) and entry["last"] > since:
-            number = entry["count"] if entry["first"] > since else 1
-            yield _Attempts(number, entry["last"], entry["exception"] or entry["message"])

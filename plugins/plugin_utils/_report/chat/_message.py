@@ -50,7 +50,7 @@ class Message(t.NamedTuple):
         text, described = ending, list[str]()
         for whole, shown in layouts:
             described = [key for block in blocks[:shown] for key in block.keys]
-            parts = [block.text(is_short=number >= whole) for number, block in enumerate(blocks[:shown])]
+            parts = [block.text(number >= whole, shown < len(blocks)) for number, block in enumerate(blocks[:shown])]
             if others := [key for block in blocks[shown:] for key in block.keys]:
                 parts.append(_markup.prose(f"Also new: {_problem_text.listed(others)}", 2 * LINE_LENGTH))
             text = "\n\n".join(filter(None, [*parts, ending]))

@@ -9,6 +9,7 @@ import time
 import typing as t
 
 from ....module_utils._node import secrets
+from ....module_utils._observation import logged_errors
 from ..._base import _text
 from ..._base._command import Command
 from ..._findings import _catalogue, _findings
@@ -24,7 +25,8 @@ from ..record._record import DAY, Check
 from . import _markup
 from ._terminal import Terminal
 
-TITLE_LENGTH, EVIDENCE_LENGTH, ADVICE_LENGTH, COMMAND_LENGTH, NAMES_LENGTH = 300, 200, 600, 300, 80
+TITLE_LENGTH, EVIDENCE_LENGTH, ADVICE_LENGTH, COMMAND_LENGTH, NAMES_LENGTH = 300, 600, 600, 300, 80
+SHORT_EVIDENCE_LENGTH = 200
 SUMMARIES = {
     QUORUM_LOST: "Quorum is lost",
     NO_NODE_REACHED: "The check reaches no node",
@@ -49,9 +51,12 @@ class Block(t.NamedTuple):
     # The remedy, and the command for it.
     advice: list[str]
 
-    def text(self, is_short: bool = False) -> str:
+    def text(self, is_short: bool = False, is_crowded: bool = False) -> str:
         """Return the whole block, or only the title and the first line of the evidence."""
-        evidence = _markup.quoted(self.evidence[:1] if is_short else self.evidence, EVIDENCE_LENGTH)
+        # A quoted output ends with its cause, so it gets the room that the other lines leave.
+        length = logged_errors.fair_length(self.evidence, EVIDENCE_LENGTH)
+        shown = self.evidence[:1] if is_short else self.evidence
+        evidence = _markup.quoted(shown, SHORT_EVIDENCE_LENGTH if is_short or is_crowded else length)
         return "\n".join([self.title, *evidence, *([] if is_short else self.advice)])
 
 

@@ -52,6 +52,11 @@ def plan_probes(
     # The current leader and the requested one are queried even if they are outside the limit or not members.
     leaders = [name for name in (cluster["preferred_leader"], settings["p2p_leader"]) if name and name not in scope]
     others = _inputs.endpoints([*outside, *unmanaged, *leaders], cluster)
+    hosts = cluster["hosts"]
+    coordinators = [
+        name for name in members if hosts[name]["coordinator"] or "coordinator" in (hosts[name]["role"] or "")
+    ]
+    may_lead = filter(None, [cluster["preferred_leader"], settings["p2p_leader"], *coordinators, *voters])
     return {
         "scope": scope,
         "expected": members,
@@ -64,6 +69,7 @@ def plan_probes(
         "leaders_outside": leaders,
         "others": others,
         "askers": ([name for name in voters if name in scope] + scope)[:MAX_QUERYING_NODES] if others else [],
+        "possible_leaders": _inputs.endpoints(may_lead, cluster),
         "in_maintenance": list(_pause.in_maintenance(cluster, maintenance or {})[0]),
     }
 

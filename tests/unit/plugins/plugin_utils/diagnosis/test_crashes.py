@@ -300,7 +300,7 @@ def test_the_first_crash_after_an_update_is_reported_with_it(cluster):
 
 def test_the_log_of_a_crash_is_read_where_the_node_writes_it(cluster):
     crashing(cluster, test_failover.WORKER, [200], status=None, uptime=190)["service"]["log_file"] = "/var/log/p2p.log"
-    assert "tail -n 50 /var/log/p2p.log" in causes(cluster, test_failover.WORKER)["CRASH_RECOVERED.once"]["first"]
+    assert '"KeyError:" /var/log/p2p.log' in causes(cluster, test_failover.WORKER)["CRASH_RECOVERED.once"]["first"]
 
 
 def test_the_last_line_of_a_new_process_is_not_quoted_as_the_reason_for_an_exit(cluster):

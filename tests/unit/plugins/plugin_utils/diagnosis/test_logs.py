@@ -6,13 +6,17 @@
 from __future__ import annotations
 
 import os
+import shlex
+import subprocess
 import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import journal, logged_errors
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _leader_log
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.chat import _markup, _problem_text
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import (
     HOUR,
     MAC,
@@ -85,11 +89,94 @@ def test_an_entry_has_the_end_of_its_traceback():
 
 
 @pytest.mark.parametrize("message", ["Training failed: hex8_2p/v2: returncode=1, output=", "Selfplay job 7 failed: "])
-def test_the_output_of_a_job_gives_only_its_exception(message):
+def test_the_output_of_a_job_loses_a_start_that_may_have_been_cut(message):
     quoted = lines("An error of the job", ago=600, count=1)
     (entry,) = summary(*lines(f"{message}end0fAsecret", count=1), *quoted, "RuntimeError: CUDA error")
-    assert entry["exception"] == "RuntimeError: CUDA error"
+    assert entry["exception"] == f"{quoted[0]} | RuntimeError: CUDA error"
     assert "secret" not in entry["message"]
+
+
+FRAME = ["Traceback (most recent call last):", '  File "/r/train.py", line 9, in main', "    go()"]
+TRAINING = "Training failed: hex8_2p/v2: returncode=1, output="
+
+
+def failed_job(*output):
+    (entry,) = summary(*lines(f"{TRAINING}{output[0]}", count=1), *output[1:])
+    return logged_errors.masked(entry)
+
+
+@pytest.mark.parametrize(
+    ("output", "end", "place"),
+    [
+        (["python: can't open file 'a.py'"], "python: can't open file 'a.py'", None),
+        (["x", *FRAME, "ValueError: ", "=====", "Too old", "====="], "ValueError: | Too old", "main (/r/train.py:9)"),
+        ([*FRAME, '  File "/r/b.py", line 7', "    a b", "      ^", "SyntaxError: x"], "SyntaxError: x", "/r/b.py:7"),
+        ([*FRAME, "KeyError: 1", "", "During that:", *FRAME, "Stop: 2"], "Stop: 2", "main (/r/train.py:9)"),
+        ([*FRAME, "Oops: CUDA", *"abcde"], "Oops: CUDA | a | b | e", "main (/r/train.py:9)"),
+        ([*"abcde", "Segmentation fault"], "c | d | e | Segmentation fault", None),
+        (FRAME, "go()", "main (/r/train.py:9)"),
+    ],
+)
+def test_the_end_of_a_failed_job_is_quoted_whatever_it_looks_like(output, end, place):
+    entry = failed_job(*output)
+    assert (entry["exception"], entry["place"]) == (end, place)
+
+
+@pytest.mark.parametrize(
+    "output",
+    [
+        ["x", "API_TOKEN=hunter2hunter2", "failed"],
+        ["rer hunter2hunter2 " + "x " * 200],
+        ["rer hunter2hunter2", "x " * 200],
+        ["x", "-----BEGIN PRIVATE KEY-----", *["hunter2hunter2"] * 9, "-----END PRIVATE KEY-----"],
+    ],
+)
+def test_a_quoted_output_has_no_secret(output):
+    assert "hunter2" not in failed_job(*output)["exception"]
+
+
+def test_long_lines_do_not_displace_the_last_one():
+    end = failed_job("x", *["y " * 4000] * 5, "out of memory")["exception"]
+    assert len(end) <= logged_errors.MAX_LENGTH
+    assert end.endswith("… | out of memory")
+
+
+def test_what_other_code_prints_is_not_part_of_a_warning():
+    (entry,) = summary(*lines("Peer is slow", "WARNING"), "Loaded 3 models")
+    assert entry["exception"] is None
+
+
+def test_the_trainings_of_each_board_are_counted_apart():
+    log = [*lines(TRAINING, count=2, ago=200), *lines(TRAINING.replace("hex8_2p", "square8_4p"), count=3)]
+    counts = {logged_errors.board_in(entry["message"]): entry["count"] for entry in summary(*log)}
+    assert counts == {"hex8_2p": 2, "square8_4p": 3}
+
+
+def test_the_chat_shows_the_end_of_a_long_quote_and_makes_it_inert():
+    quote = f"logged 3 times: {'x' * 380} \x1b[2J\r@here the cause"
+    text = _problem_text.Block([], "title", ["9 of 9 have failed", quote], []).text()
+    assert "the cause" in text
+    assert text.replace("\n", "").isprintable()
+    assert "@" not in text
+
+
+@pytest.mark.parametrize("cause", ["The data is too old", "can't open `$(x)` \x1b[31m<b>@all {{ x }}"])
+def test_the_command_finds_the_quoted_entry_in_a_busy_log(cluster, tmp_path, cause):
+    failures = [line for entry in lines(f"{TRAINING}x") for line in (entry, *["epoch"] * 200, *FRAME, cause)]
+    log = [*failures, *lines("Cycle complete", "INFO", count=1) * 30000]
+    (tmp_path / "p2p.log").write_text("\n".join(log))
+    cluster.worker["service"]["log_file"] = str(tmp_path / "p2p.log")
+    cluster.log(**{key: summary(*log)[0][key] for key in ("message", "exception", "place")})
+    cluster.check()
+    command = next(item["first"] for item in cluster.findings if item["code"] == "RECURRING_ERROR")
+    assert _markup.can_show_verbatim(command)
+    shown = subprocess.run(["sh", "-c", shlex.split(command)[-1]], capture_output=True, text=True, check=True).stdout
+    assert "\n".join([*FRAME, cause]) in shown
+
+
+def test_the_leader_s_exit_has_a_message_that_begins_on_the_next_line():
+    log = LocalLog(NOW, {"p2p.log": [*FRAME, "ValueError: ", "=====", "No such board"]})
+    assert _leader_log.summarize({MAC: log}, MAC, None).exit_reason == "ValueError: | No such board"
 
 
 @pytest.mark.parametrize(("loop", "is_reported"), [({"stopped": True}, True), ({"failures": 3}, True), ({}, False)])

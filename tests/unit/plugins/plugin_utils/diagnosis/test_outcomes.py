@@ -56,10 +56,8 @@ class WorkingCluster(Cluster):
         if self.worker["jobs"].get("training") and "training" not in kinds:
             self.write_model()
         self.worker["jobs"] = {"training": 0, "selfplay": 0, **{kind: kinds.count(kind) for kind in kinds}}
-        self.worker["job_times"] = [
-            {"pid": pid, "start_ticks": int(self.now), "started_at": self.now - age, "kind": kind, "cpu_ticks": 1}
-            for pid, kind in enumerate(kinds, 100)
-        ]
+        job = {"start_ticks": int(self.now), "started_at": self.now - age, "cpu_ticks": 1, "unsaved_seconds": None}
+        self.worker["job_times"] = [{**job, "pid": pid, "kind": kind} for pid, kind in enumerate(kinds, 100)]
 
     def idle(self, used_mib=3):
         self.run()

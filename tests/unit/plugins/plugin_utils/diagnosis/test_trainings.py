@@ -47,8 +47,8 @@ def test_failures_on_one_node_alert_although_others_succeed(cluster):
     cluster.train(HOUR, arrives=True)
     assert [cluster.fail_once() for _number in range(3)] == [[], [], [FAIL]]
     assert cluster.findings[0]["evidence"] == [
-        "it has finished no training for 4 h, and 3 have failed",
-        "ModuleNotFoundError: No module named 'scripts'",
+        "3 of 4 trainings have failed, the first 2 h 6 min ago (hex8_2p)",
+        f"logged 1 time: {FAILED} (ModuleNotFoundError: No module named 'scripts')",
     ]
 
 

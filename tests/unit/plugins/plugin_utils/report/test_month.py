@@ -15,6 +15,7 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.tests.simulation import month
 from ansible_collections.ringrift.p2p.tests.simulation.monitored_cluster import (
+    BOARD_ERROR,
     DAY,
     GAUNTLET_ERROR,
     HOUR,
@@ -42,6 +43,12 @@ ALERTS = {
     "idle": (4, "no job lasted"),
     "trainings_fail": (3, TRAINING_ERROR),
     "gauntlets_fail": (2, GAUNTLET_ERROR),
+    # A share of failures counts once they are an hour apart.
+    "board_fails": (4, BOARD_ERROR),
+    "most_gauntlets_fail": (4, GAUNTLET_ERROR),
+    "selfplay_hangs": (2, "15 of its 16 jobs"),
+    "checkout_lost": (2, "no orchestrator was found"),
+    "leader_port_closed": (2, "responds, but not to this node"),
     "mac_dead": (1, "does not respond"),
     "stall": (2, "requests time out"),
 }

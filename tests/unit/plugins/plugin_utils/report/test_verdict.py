@@ -24,6 +24,14 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _last_day
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _quick_status
+from ansible_collections.ringrift.p2p.tests.simulation.monitored_cluster import (
+    HOUR,
+    INTERVAL,
+    MAC,
+    WORKERS,
+    Incident,
+    MonitoredCluster,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report import test_properties as world
@@ -182,7 +190,54 @@ def test_healthy_resolved_and_silence_can_be_trusted(sequence):
             found = {_history.key(item) for item in report["after"]["findings"] if _history.is_severe(item)} & existing
             if report["after"]["quorum"]["status"] == "failed":
                 found = {"NO_MAJORITY", *found} - {"QUORUM_AT_RISK.no_spare"}
-            assert found & previous <= announced
+            # A gap ends a series of checks.
+            assert found & previous <= announced or step["hours"] >= 10
             previous = found
             if step["hours"] >= 10 and "terminal" in outputs:
                 assert "no check ran from" in outputs["terminal"]
+
+
+# For each fault of a working cluster: how many checks in a row it takes to rule out "healthy".
+FAULTS = {
+    "board_fails": 3,
+    "most_gauntlets_fail": 3,
+    "selfplay_hangs": 1,
+    "checkout_lost": 1,
+    "leader_port_closed": 1,
+    "stopped": 1,
+    # A recent check may have seen the GPU working.
+    "idle": 3,
+}
+faults = st.tuples(st.sampled_from(list(FAULTS)), st.integers(1, 20), st.integers(1, 24))
+sleeps = st.tuples(st.integers(2, 20), st.integers(4, 18))
+
+
+@pytest.mark.slow
+@settings(max_examples=40, deadline=None, phases=[Phase.reuse, Phase.generate])
+@given(st.lists(faults, min_size=1, max_size=2, unique_by=lambda fault: fault[0]), st.lists(sleeps, max_size=2))
+def test_partial_failures_missing_nodes_and_gaps_are_not_healthy(chosen, asleep):
+    incidents = [
+        Incident(kind, node, first * INTERVAL, checks * INTERVAL)
+        for (kind, first, checks), node in zip(chosen, WORKERS[1:])
+    ]
+    nights = [Incident("mac_asleep", MAC, first * INTERVAL, checks * INTERVAL) for first, checks in asleep]
+    cluster, series, sightings = MonitoredCluster([*incidents, *nights], WORKERS[:3]), [], []
+    for moment in (number * INTERVAL for number in range(40)):
+        if cluster.active("mac_asleep", moment):
+            series = []
+            continue
+        text, after = cluster.check(moment), cluster.report["after"]
+        verdict = _verdict.of_report(cluster.report)
+        series.append(moment)
+        sightings += [moment] if any(incident.covers(moment) for incident in incidents) else []
+        assert after["expected"] == len(after["nodes"])
+        assert verdict == "healthy" or sightings
+        for incident in (incident for incident in incidents if incident.covers(moment)):
+            seen, is_after_gap = len(list(filter(incident.covers, series))), len(series) < 3 and series[0] > 0
+            if seen >= FAULTS[incident.kind] or (incident.kind == "idle" and is_after_gap and seen == len(series)):
+                assert verdict != "healthy"
+            assert cluster.state["told"] or seen < FAULTS[incident.kind] + 1
+        # It takes two checks in a row, or a third sighting, to confirm a problem.
+        assert "🔴" not in text or len(series) > 1 or len(sightings) > 2
+        checked_hours = len(cluster.report["history"]["checks"]) * INTERVAL / HOUR
+        assert all(int(hours) <= checked_hours for hours in re.findall(r"after (?:at least )?(\d+) h", text))

@@ -1,0 +1,118 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Probe whether the node can connect to the leader's port. A worker claims its work there, and uses no relay."""
+
+from __future__ import annotations
+
+import socket
+import struct
+import typing as t
+import urllib.parse
+
+from .._cluster import http, parallel
+from .._cluster.view import Json, as_mapping
+from .._node import address
+from .._starts.environment_files import as_environment, parse_dotenv
+from . import process
+from .observed_node import ObservedNode
+from .schema import LeaderPort
+
+PROXY_VARIABLE = "RINGRIFT_SOCKS_PROXY"
+TIMEOUT = 2.0
+# The listed addresses are tried, then the node's own status is read, and then all addresses are tried again.
+TOTAL_TIMEOUT = 4 * TIMEOUT
+_SOCKS_VERSION, _NO_LOGIN, _PASSWORD_LOGIN, _CONNECT = 5, 0, 2, 1
+_IPV4, _HOST_NAME, _IPV6 = 1, 3, 4
+
+
+def probe(node: ObservedNode, leaders: t.Mapping[str, t.Sequence[str]]) -> dict[str, LeaderPort]:
+    """Return the result for each possible leader. There is none if the node has a proxy of an unknown kind."""
+    proxy = _proxy(node)
+    if proxy and not proxy.startswith("socks5"):
+        return {}
+    listed = {name: addresses for name, addresses in leaders.items() if name != node.node_id}
+    errors = _errors_by_name(listed, proxy)
+    if failed := [name for name in listed if errors[name]]:
+        status = http.get_json(process.own_address(node), "/status", TIMEOUT)[1] or {}
+        known = {name: list(dict.fromkeys([*listed[name], *_learned_addresses(status, name)])) for name in failed}
+        errors.update(_errors_by_name(known, proxy))
+    return {
+        name: {"addresses": list(listed[name]), "has_proxy": bool(proxy), "errors": errors[name]} for name in listed
+    }
+
+
+def _proxy(node: ObservedNode) -> str:
+    # The orchestrator loads this file itself, and its environment wins.
+    dotenv = node.files.text(f"{node.folder}/.env.local") if node.folder else None
+    return {**as_environment(parse_dotenv(dotenv or "")), **node.environment}.get(PROXY_VARIABLE, "")
+
+
+def _errors_by_name(addresses: t.Mapping[str, t.Sequence[str]], proxy: str) -> dict[str, list[str]]:
+    errors = parallel.map_in_threads(lambda name: _errors(addresses[name], proxy), list(addresses), len(addresses))
+    return dict(zip(addresses, errors))
+
+
+def _learned_addresses(status: Json, name: str) -> t.Iterator[str]:
+    """Yield the addresses that the orchestrator has for a peer. They may be missing from the hosts file."""
+    peer = as_mapping(as_mapping(status.get("peers")).get(name))
+    for prefix in ("", "reported_"):
+        host, port = peer.get(f"{prefix}host"), peer.get(f"{prefix}port")
+        # A relayed peer has the address of its relay.
+        is_direct = prefix or not peer.get("relay_via")
+        if not (is_direct and isinstance(host, str) and isinstance(port, int) and 0 < port < 65536):
+            continue
+        if address.kind(host) not in ("loopback", address.INVALID):
+            yield address.join_host_port(host, port)
+
+
+def _errors(addresses: t.Sequence[str], proxy: str) -> list[str]:
+    """Try all addresses at once. Return why each attempt has failed, or an empty list if any has succeeded."""
+    attempts = [(target, via) for target in addresses for via in dict.fromkeys(("", proxy))]
+    errors = parallel.map_in_threads(lambda attempt: _connect(*attempt), attempts, len(attempts))
+    return [error for error in errors if error] if all(errors) else []
+
+
+def _connect(target: str, proxy: str) -> str | None:
+    if not proxy:
+        return http.try_connect(target, TIMEOUT).error
+    try:
+        url = urllib.parse.urlsplit(proxy)
+        with socket.create_connection((url.hostname or "", url.port or 1080), TIMEOUT) as connection:
+            _socks_connect(connection, url, *address.split_host_port(target, http.DEFAULT_PORT))
+    except OSError as error:
+        return f"{target} through its proxy: {error}"
+    except ValueError:
+        # The message could have a part of the proxy's password.
+        return f"{target} through its proxy: {PROXY_VARIABLE} is invalid"
+    return None
+
+
+def _socks_connect(connection: socket.socket, url: urllib.parse.SplitResult, host: str, port: int) -> None:
+    """Make a SOCKS5 proxy connect to a port (RFC 1928 and 1929). Raises OSError and ValueError."""
+
+    def exchange(request: bytes) -> int:
+        connection.sendall(request)
+        with connection.makefile("rb", 0) as stream:
+            reply = stream.read(1) + stream.read(1)
+        if len(reply) < 2:
+            raise OSError("it has closed the connection")
+        return reply[1]
+
+    def counted(text: str | None) -> bytes:
+        encoded = urllib.parse.unquote_to_bytes(text or "")
+        return bytes([len(encoded)]) + encoded
+
+    method = exchange(bytes([_SOCKS_VERSION, 2, _NO_LOGIN, _PASSWORD_LOGIN]))
+    if method == _PASSWORD_LOGIN:
+        method = exchange(b"\x01" + counted(url.username) + counted(url.password))
+    if method != _NO_LOGIN:
+        raise OSError("it has rejected the login")
+    if not address.is_ip_address(host):
+        destination = bytes([_HOST_NAME]) + counted(host)
+    elif ":" in host:
+        destination = bytes([_IPV6]) + socket.inet_pton(socket.AF_INET6, host)
+    else:
+        destination = bytes([_IPV4]) + socket.inet_aton(host)
+    if code := exchange(bytes([_SOCKS_VERSION, _CONNECT, 0]) + destination + struct.pack("!H", port)):
+        raise OSError(f"it could not connect (SOCKS reply {code})")

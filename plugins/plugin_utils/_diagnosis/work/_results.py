@@ -1,0 +1,154 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Count the results of the last day by type of work, node and board. The leader soon deletes its items. Pure."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ....module_utils._cluster.work_queue import Result
+from ....module_utils._observation.logged_errors import board_in
+from .._activity import Tally
+from .._view import ClusterView
+from . import _logs, _shares, _trainings
+from ._workers import Work
+
+# The log and the leader's queue record the same result within this many seconds.
+SAME_RESULT = 60.0
+# Results of one kind within this many seconds share a tally, so that a busy cluster's report stays small.
+TALLY_SECONDS = 1800.0
+# The orchestrator logs one of these when a training that it has claimed fails.
+_FAILED = re.compile(r"Training (failed: |subprocess error|data too small|data still corrupt)|Refusing from-random")
+# RingRift also reports a tournament that it skips for lack of models in this way.
+_SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
+
+_Key = tuple[str, str, str, bool]
+
+
+def updated(view: ClusterView, work: Work) -> list[Tally]:
+    """Return the earlier results and the new ones, oldest first. `view.activity` must have this check's models."""
+    if not view.observed:
+        return view.earlier["results"]
+
+    def is_recent(tally: Tally) -> bool:
+        # A time in the future was measured with a wrong clock.
+        return -TALLY_SECONDS < work.now - tally["last_at"] < max(_shares.LONG_PERIODS)
+
+    known = _by_key(filter(is_recent, view.earlier["results"]))
+    # The queue only has an item's last attempt, and lacks a training that took long. The nodes show those.
+    sources = [_by_key(filter(is_recent, source)) for source in (_from_queue(work), _from_nodes(view, work))]
+    for key in dict.fromkeys([*sources[0], *sources[1]]):
+        tallies = known.setdefault(key, [])
+        counted_until = max((tally["last_at"] for tally in tallies), default=0.0)
+        queued, own = (_after(counted_until, source.get(key, ())) for source in sources)
+        for tally in _without_duplicates(queued, own):
+            _add(tally, tallies)
+    return sorted((tally for tallies in known.values() for tally in tallies), key=lambda tally: tally["last_at"])
+
+
+def _by_key(tallies: t.Iterable[Tally]) -> dict[_Key, list[Tally]]:
+    grouped: dict[_Key, list[Tally]] = {}
+    for tally in sorted(tallies, key=lambda tally: tally["last_at"]):
+        grouped.setdefault((tally["kind"], tally["node"], tally["board"], tally["has_failed"]), []).append(tally)
+    return grouped
+
+
+def _after(counted_until: float, tallies: t.Iterable[Tally]) -> list[Tally]:
+    """Return the results that earlier checks have not counted."""
+    new: list[Tally] = []
+    for tally in tallies:
+        if tally["first_at"] > counted_until + SAME_RESULT:
+            new.append(tally)
+        elif tally["last_at"] > counted_until + SAME_RESULT:
+            share = (tally["last_at"] - counted_until) / (tally["last_at"] - tally["first_at"])
+            count = max(1, round((tally["count"] - 1) * min(1.0, share)))
+            new.append({**tally, "count": count, "first_at": tally["last_at"]})
+    return new
+
+
+def _without_duplicates(queued: list[Tally], own: list[Tally]) -> list[Tally]:
+    """Return the results of the source that has more. The last one gets what both know about the error."""
+    if not (queued and own):
+        return queued or own
+    *earlier, last = max(queued, own, key=lambda tallies: sum(tally["count"] for tally in tallies))
+    last = {**last, "error": queued[-1]["error"], "quote": own[-1]["quote"], "search": own[-1]["search"]}
+    return [*earlier, {**last, "last_at": max(queued[-1]["last_at"], own[-1]["last_at"])}]
+
+
+def _add(new: Tally, tallies: list[Tally]) -> None:
+    if tallies and new["last_at"] - tallies[-1]["first_at"] < TALLY_SECONDS:
+        last = tallies.pop()
+        new = {
+            **new,
+            "count": last["count"] + new["count"],
+            "first_at": last["first_at"],
+            "error": new["error"] or last["error"],
+            "quote": new["quote"] or last["quote"],
+            "search": new["search"] or last["search"],
+            "stream": last["stream"],
+        }
+    tallies.append(new)
+
+
+def _single(kind: str, node: str, board: str, ended_at: float, error: str | None = None) -> Tally:
+    return Tally(
+        kind=kind,
+        node=node,
+        board=board,
+        has_failed=error is not None,
+        count=1,
+        first_at=ended_at,
+        last_at=ended_at,
+        error=error,
+        quote=None,
+        search=None,
+        stream=None,
+    )
+
+
+def _from_queue(work: Work) -> t.Iterator[Tally]:
+    for kind, items in work.types.items():
+        for result in items["results"]:
+            if kind == "training":
+                yield from _queued_training(result, work)
+            elif (kind, result["error"]) != _SKIPPED_TOURNAMENT:
+                yield _single(kind, result["node"], "", result["ended_at"], result["error"])
+
+
+def _queued_training(result: Result, work: Work) -> t.Iterator[Tally]:
+    """Yield the result of a training. One that has timed out was abandoned or is still running, so it has none."""
+    name, error = result["node"], result["error"]
+    if result["has_timed_out"]:
+        return
+    items = (
+        item for item in work.trainings_of(name) if (item["completed_at"], item["error"]) == (result["ended_at"], None)
+    )
+    if (
+        error is None
+        and name in work.nodes
+        and any(_trainings.has_model(item, work.nodes[name], work) is False for item in items)
+    ):
+        error = "it completed without writing a model"
+    yield _single("training", name, result["board"] or board_in(error or ""), result["ended_at"], error)
+
+
+def _from_nodes(view: ClusterView, work: Work) -> t.Iterator[Tally]:
+    for name, node in work.nodes.items():
+        for model in view.activity["models"].get(name, ()):
+            if model["state"] != "training":
+                yield _single("training", name, board_in(model["path"].rpartition("/")[2]), model["ended_at"])
+        for entry in node["journal"]["errors"]:
+            if _FAILED.match(entry["message"]):
+                tally, quote = (
+                    _single("training", name, board_in(entry["message"]), entry["last"], ""),
+                    _logs.quote_of(entry),
+                )
+                yield {
+                    **tally,
+                    "count": entry["count"],
+                    "first_at": entry["first"],
+                    "quote": quote.evidence[0],
+                    "search": quote.text,
+                }
