@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import re
 import shlex
 import typing as t
@@ -17,6 +18,8 @@ LOG_LINES = 20
 SEARCHED_LINES, LINE_BYTES = 6000, 250
 # The keeper or systemd logs this when the process has exited.
 _EXIT = re.compile(r"the orchestrator has exited with|\.service: Main process exited")
+# The message of an exception ends before such a line, or is cut after this many.
+_NEXT_ENTRY, MESSAGE_LINES = re.compile(r"\d{4}-\d\d-\d\d|Traceback|During handling|The above exception"), 3
 _EXCEPTION = re.compile(r"([\w.]*(Error|Exception)(:|$)|Fatal Python error)")
 _FRAME = re.compile(r'\s+File "(?:.*/ai-service/)?(.*)", line (\d+)')
 # systemd adds these lines to a unit's log at each start and exit, whatever the reason.
@@ -103,7 +106,7 @@ def last_exception(log: t.Sequence[str]) -> str | None:
     # Without such a line, the log does not show where the process has ended.
     lines = log[exits[-2] : exits[-1]] if exits[1:] else log
     found, place, is_ignored, previous = None, "", False, ""
-    for line in lines:
+    for number, line in enumerate(lines):
         if line.startswith("Traceback"):
             # Python prints these for destructors, when it exits.
             is_ignored = previous.startswith("Exception ignored")
@@ -111,10 +114,20 @@ def last_exception(log: t.Sequence[str]) -> str | None:
             place = f" ({frame[1]}:{frame[2]})"
         elif not line.startswith(" "):
             # The last line of a traceback names the exception, whatever its class is called.
-            found = line + place if (place or _EXCEPTION.match(line)) and not is_ignored else found
+            if (place or _EXCEPTION.match(line)) and not is_ignored:
+                found = _whole_message(line, lines[number + 1 :]) + place
             place, is_ignored = "", False
         previous = line
     return found
+
+
+def _whole_message(exception: str, following: t.Iterable[str]) -> str:
+    """Return an exception with the start of its message, if that begins on the next line."""
+    if not exception.rstrip().endswith(":"):
+        return exception
+    message = itertools.takewhile(lambda line: not (_NEXT_ENTRY.match(line) or _EXIT.search(line)), following)
+    lines = [line.strip() for line in message if any(map(str.isalnum, line))]
+    return " | ".join([exception.rstrip(), *lines[:MESSAGE_LINES]])
 
 
 def last_lines(text: str, count: int = LOG_LINES) -> list[str]:

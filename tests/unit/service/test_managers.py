@@ -205,5 +205,10 @@ def test_the_exception_of_the_process_that_has_exited_is_found(exit_line, except
     assert last_exception(log) == f"{exception} (scripts/p2p/elo.py:88)"
 
 
+def test_a_message_that_begins_on_the_next_line_is_kept():
+    log = [*traceback("ValueError: "), "=====", "The data is too old", "=====", *NOISE, EXITS[0]]
+    assert last_exception(log) == "ValueError: | The data is too old (scripts/p2p/elo.py:88)"
+
+
 def test_the_exception_of_an_earlier_process_explains_no_exit():
     assert last_exception([*traceback("KeyError: 'old'"), EXITS[0], *NOISE, EXITS[0]]) is None

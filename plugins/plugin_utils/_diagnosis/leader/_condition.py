@@ -67,7 +67,7 @@ def _restarts(leader: str, report: SelfReport, view: ClusterView) -> list[Findin
     else:
         return []
     lines = [evidence, *log.exit_evidence]
-    return [_findings.make(cause, leader, lines, {"leader": leader}, first=log.search_command())]
+    return [_findings.make(cause, leader, lines, {"leader": leader}, first=log.quote_command(log.exit_reason))]
 
 
 def check_port(view: ClusterView) -> list[Finding]:

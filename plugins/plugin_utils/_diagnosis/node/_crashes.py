@@ -217,7 +217,10 @@ def last_logged(observation: Observation) -> list[str]:
     exits, starts = observation["journal"]["exits"], observation["journal"]["starts"]
     # After an exception, the orchestrator still logs its shutdown.
     if exits and exits[-1]["error"] and exits[-1]["time"] >= max([observation["time"] - RESTART_SECONDS, *starts]):
-        return [f"last error: {exits[-1]['error']}"]
+        # The keeper only records the first line of an exception.
+        error, logged = exits[-1]["error"], last_exception(observation["service"]["log"]) or ""
+        lacks_message = error.rstrip().endswith(":") and logged.startswith(error.rstrip())
+        return [f"last error: {logged if lacks_message else error}"]
     if orchestrator_processes(observation):
         # The end of the log belongs to the new process.
         exception = last_exception(observation["service"]["log"])

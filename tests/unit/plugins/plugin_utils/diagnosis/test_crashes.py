@@ -303,6 +303,13 @@ def test_the_log_of_a_crash_is_read_where_the_node_writes_it(cluster):
     assert '"KeyError:" /var/log/p2p.log' in causes(cluster, test_failover.WORKER)["CRASH_RECOVERED.once"]["first"]
 
 
+def test_a_crash_is_quoted_with_a_message_that_the_keeper_has_not_recorded(cluster):
+    node = crashing(cluster, test_failover.WORKER, [5], uptime=1)
+    node["journal"]["exits"][-1]["error"], node["journal"]["starts"] = "ValueError: ", []
+    node["service"]["log"] = ["ValueError: ", "No such board"]
+    assert _crashes.last_logged(node) == ["last error: ValueError: | No such board"]
+
+
 def test_the_last_line_of_a_new_process_is_not_quoted_as_the_reason_for_an_exit(cluster):
     seen = cluster[test_failover.WORKER]
     seen["service"]["log"] = ["KeyError: 'elo'", "the orchestrator has exited with 1", "INFO - listening"]

@@ -8,6 +8,8 @@ from __future__ import annotations
 import json
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.work_log import LoggedTraining
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import (
     HOUR,
     VOTERS,
@@ -114,8 +116,11 @@ def test_one_burst_among_successes_is_no_finding(cluster):
 
 
 def test_abandoned_trainings_are_no_failures(cluster):
+    training = {"claimed_at": cluster.now - 400, "abandoned_at": cluster.now - 100, "time_limit": 300.0}
+    cluster.worker["logged_trainings"] = [{**empty_record(LoggedTraining), **training}]
     cluster.log("[worker_pull] _run_once() timed out after 300.0s")
-    assert not any(cluster.play(8, {"status": "timeout", "error": "timeout", "count": 3}))
+    found = cluster.play(8, {"status": "timeout", "error": "timeout", "count": 3})
+    assert found == [[("NO_WORK.training_abandoned", None)]] * 8
 
 
 def test_a_board_without_data_is_minor_unless_nothing_trains(cluster):
