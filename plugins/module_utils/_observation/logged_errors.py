@@ -92,7 +92,7 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float, now: float) -> l
     for entry in sorted((entry for log in logs for entry in _entries(log)), key=lambda entry: entry.error["last"]):
         message = entry.error["message"][:MAX_LENGTH]
         if entry.error["last"] >= max(oldest, now - MAX_AGE):
-            board = board_in(message) if message.startswith("Training") else ""
+            board = board_in(message) if "training" in message.lower() else ""
             groups.setdefault((_VARIABLE.sub("", message), board), []).append(entry)
     errors: list[LoggedError] = []
     for entries in groups.values():

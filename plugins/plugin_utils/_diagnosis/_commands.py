@@ -24,6 +24,8 @@ PACKAGES = {"yaml": "PyYAML", "dotenv": "python-dotenv", "jwt": "PyJWT", "zmq": 
 ERROR_LINES = "error|fail"
 # A search for a quoted entry uses its longest part that needs no escaping in a shell or a chat, up to this length.
 _PLAIN_TEXT, _MAX_SEARCH_LENGTH = re.compile(r"\w[\w .,:/=-]*", re.ASCII), 50
+# A node's control characters arrive in this form, which its log does not have.
+_ESCAPE = re.compile(r"\\(x[\da-f]{2}|u[\da-f]{4})")
 # The cause of a failure is usually among these lines around the match.
 _CONTEXT = "-B 25 -A 10"
 # py-spy is installed here, so that the orchestrator's packages stay as they are.
@@ -84,7 +86,7 @@ def quote_command(observation: Observation, quote: str | None) -> Command | None
 
 def find_quote(paths: t.Sequence[str], quote: str | None) -> str | None:
     """Return the shell command that searches files, or its input, for a quoted text. None if it has no plain part."""
-    text = max(_PLAIN_TEXT.findall(quote or ""), key=len, default="")[:_MAX_SEARCH_LENGTH].strip()
+    text = max(_PLAIN_TEXT.findall(_ESCAPE.sub("\n", quote or "")), key=len, default="")[:_MAX_SEARCH_LENGTH].strip()
     words = ["grep -ahF", _CONTEXT, f'-e "{text}"', *map(shlex.quote, paths), "| tail -n 80"]
     return " ".join(words) if text else None
 

@@ -111,7 +111,10 @@ def _single(kind: str, node: str, board: str, ended_at: float, error: str | None
 def _from_queue(work: Work) -> t.Iterator[Tally]:
     for kind, items in work.types.items():
         for result in items["results"]:
-            if kind == "training":
+            if (result["error"] or "").startswith(f"{kind}_disabled:"):
+                # The node returns work that it may not do, so the loss only counts for the type.
+                yield _single(kind, "", "", result["ended_at"], result["error"])
+            elif kind == "training":
                 yield from _queued_training(result, work)
             elif (kind, result["error"]) != _SKIPPED_TOURNAMENT:
                 yield _single(kind, result["node"], "", result["ended_at"], result["error"])

@@ -86,7 +86,19 @@ def test_a_configured_interpreter_gets_the_shebang_that_ansible_replaces(variabl
     ],
 )
 def test_a_check_looks_for_the_locks_that_a_repair_would_clear(monkeypatch, setting, patterns):
-    setup = _probe_plan.plan_probes(healthy.hosts_file(3, 3).encode(), "hosts.yaml", healthy.SETTINGS, ["hetzner-0"])
+    options = options_for(monkeypatch, healthy.hosts_file(3, 3), orchestrator_stale_lock_paths=setting)
+    assert options.get("lock_paths") == patterns
+
+
+def test_every_node_tries_the_ports_of_the_voters_and_coordinators(monkeypatch):
+    mac = "  mac-studio:\n    tailscale_ip: 100.64.0.9\n    role: coordinator\n"
+    leaders = options_for(monkeypatch, healthy.hosts_file(6, 3) + mac)["leaders"]
+    assert leaders["mac-studio"] == ["100.64.0.9:8770"]
+    assert len(leaders) == 4
+
+
+def options_for(monkeypatch, hosts_file, **variables):
+    setup = _probe_plan.plan_probes(hosts_file.encode(), "hosts.yaml", healthy.SETTINGS, ["hetzner-0"])
     state = types.SimpleNamespace(
         setup={**setup, "settings": healthy.SETTINGS}, is_verifying=False, expected_nodes=list
     )
@@ -94,5 +106,4 @@ def test_a_check_looks_for_the_locks_that_a_repair_would_clear(monkeypatch, sett
     action = object.__new__(observe.ActionModule)
     action._templar = types.SimpleNamespace(template=lambda value: value)
     action.validate_argument_spec = lambda _options: (None, {"updates": False, "quick": False})
-    options = action.options_for({"inventory_hostname": "hetzner-0", "orchestrator_stale_lock_paths": setting})
-    assert options.get("lock_paths") == patterns
+    return action.options_for({"inventory_hostname": "hetzner-0", **variables})

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import journal, logged_errors
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _leader_log
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.chat import _markup, _problem_text
@@ -146,8 +147,9 @@ def test_what_other_code_prints_is_not_part_of_a_warning():
     assert entry["exception"] is None
 
 
-def test_the_trainings_of_each_board_are_counted_apart():
-    log = [*lines(TRAINING, count=2, ago=200), *lines(TRAINING.replace("hex8_2p", "square8_4p"), count=3)]
+@pytest.mark.parametrize("message", [TRAINING, "Refusing from-random training for hex8_2p with 9000 games."])
+def test_the_trainings_of_each_board_are_counted_apart(message):
+    log = [*lines(message, count=2, ago=200), *lines(message.replace("hex8_2p", "square8_4p"), count=3)]
     counts = {logged_errors.board_in(entry["message"]): entry["count"] for entry in summary(*log)}
     assert counts == {"hex8_2p": 2, "square8_4p": 3}
 
@@ -160,13 +162,16 @@ def test_the_chat_shows_the_end_of_a_long_quote_and_makes_it_inert():
     assert "@" not in text
 
 
-@pytest.mark.parametrize("cause", ["The data is too old", "can't open `$(x)` \x1b[31m<b>@all {{ x }}"])
+@pytest.mark.parametrize(
+    "cause",
+    ["The data is too old", "\x1b[31m\x07The data is too old\x1b[0m", "can't open `$(x)` \x1b[31m<b>@all {{ x }}"],
+)
 def test_the_command_finds_the_quoted_entry_in_a_busy_log(cluster, tmp_path, cause):
     failures = [line for entry in lines(f"{TRAINING}x") for line in (entry, *["epoch"] * 200, *FRAME, cause)]
     log = [*failures, *lines("Cycle complete", "INFO", count=1) * 30000]
     (tmp_path / "p2p.log").write_text("\n".join(log))
     cluster.worker["service"]["log_file"] = str(tmp_path / "p2p.log")
-    cluster.log(**{key: summary(*log)[0][key] for key in ("message", "exception", "place")})
+    cluster.log(**{key: _text.sanitize(summary(*log)[0][key]) for key in ("message", "exception", "place")})
     cluster.check()
     command = next(item["first"] for item in cluster.findings if item["code"] == "RECURRING_ERROR")
     assert _markup.can_show_verbatim(command)

@@ -99,6 +99,13 @@ def test_other_work_is_evaluated_by_node_and_by_type(cluster, others, expected):
     assert cluster.play(6, *ends)[2:] == [[expected]] * 4
 
 
+@pytest.mark.parametrize("kind", ["training", "gauntlet"])
+@pytest.mark.parametrize(("completed", "expected"), [(9, []), (1, [(TYPE, None)])])
+def test_work_that_a_node_may_not_do_only_counts_for_its_type(cluster, kind, completed, expected):
+    returned = {"kind": kind, "node": VOTERS[0], "error": f"{kind}_disabled:{VOTERS[0]}", "count": 3}
+    assert cluster.play(6, returned, {"kind": kind, "count": completed})[-1] == expected
+
+
 def test_a_lasting_failure_ends_after_an_hour_of_successes_and_stays_over(cluster):
     cluster.play(20, {"kind": "gauntlet", "error": "x", "count": 5})
     assert cluster.play(4, {"kind": "gauntlet"}) == [[(TYPE, None)]] * 2 + [[]] * 2
