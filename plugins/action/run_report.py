@@ -177,6 +177,7 @@ class ActionModule(_task_context.ControllerAction):
         run["notes"] = [
             *_fulfilment.notes(state),
             *_model_copies.notes(state),
+            *_mac_outcome.notes(state),
             *state.controller_setup.get("notes", ()),
         ]
         if state.continues:
@@ -259,7 +260,7 @@ def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
         failures=[*_mac_outcome.failures(state), *failed_steps],
         problems=[*_mac_outcome.problems(state), *filter(None, [state.stopped.get("msg")])],
         required_step=_mac_outcome.next_step(state, progress),
-        notes=list(state.controller_setup.get("notes", ())),
+        notes=[*_mac_outcome.notes(state), *state.controller_setup.get("notes", ())],
     )
     report = _long_wait.final_report(_task_context.report_of(settings, run_id), later[:-1], later[-1], waits, ending)
     run = report["run"]

@@ -50,6 +50,9 @@ class LocalLog(t.NamedTuple):
     is_running: bool | None = None
     # When each file was last written.
     written_at: t.Mapping[str, float] = {}
+    # The variables of its launchd agents, which are not masked either, and where its start pulls new commits.
+    environments: t.Sequence[t.Mapping[str, str]] = ()
+    self_updates: t.Sequence[str] = ()
 
 
 class LeaderLog(t.NamedTuple):

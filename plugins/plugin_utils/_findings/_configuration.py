@@ -29,7 +29,7 @@ Cause = t.Literal[
     "RESTART_PENDING", "REVISION_SKEW.nodes", "REVISION_SKEW.leader_differs", "REVISION_SKEW.leader_not_updated",
     "REVISION_SKEW.only_leader_is_old", "ENGINE_UNSAFE.old_raft", "ENGINE_UNSAFE.swim_over_tcp",
     "ENGINE_UNSAFE.watchdog_kills", "ENGINE_UNSAFE.invalid_address", "ENGINE_UNSAFE.loopback_address",
-    "CHECKOUT_DIFFERS.mixed", "CHECKOUT_DIFFERS.edited",
+    "CHECKOUT_DIFFERS.mixed", "CHECKOUT_DIFFERS.edited", "REVISION_SKEW.mac_updates_itself",
 ]  # fmt: skip
 
 _OLD_LEADER = Entry(
@@ -194,6 +194,13 @@ CAUSES: dict[Cause, Entry] = {
     "REVISION_SKEW.leader_not_updated": _OLD_LEADER,
     "REVISION_SKEW.only_leader_is_old": _OLD_LEADER._replace(
         severity="medium", summary="All nodes are updated, but the unmanaged leader still runs its old code"
+    ),
+    "REVISION_SKEW.mac_updates_itself": Entry(
+        "medium",
+        "The Mac updates its own code, so it gets a bad commit first, and undoes a rollback",
+        "Set RINGRIFT_P2P_AUTO_UPDATE to 0, or remove the git command, in each file of the evidence. Then restart the "
+        "Mac's orchestrator.",
+        first=RESTART_NODE,
     ),
     "ENGINE_UNSAFE.old_raft": Entry(
         "high",

@@ -349,6 +349,8 @@ class MacPlan(t.TypedDict):
     revision: str
     head: str | None
     hosts_source: HostsSource
+    # In an update: the checkout's other programs that still run its earlier code.
+    outdated_programs: list[str]
 
 
 class ModelFetch(t.TypedDict):

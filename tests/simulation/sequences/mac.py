@@ -39,6 +39,8 @@ class Mac:
         os.utime(self.plist, (cluster.EPOCH, cluster.EPOCH))
         # The commit of the checkout, its uncommitted edits, and the command lines of the orchestrator's jobs.
         self.head, self.has_edits, self.jobs = cluster.newest_commit, False, []
+        # When the checkout has last moved, and the command lines of programs that run beside the orchestrator.
+        self.moved_at, self.programs = 0.0, []
         self.load()
         self.started = cluster.EPOCH
         cluster.mac, cluster.mac_gossips = self, True
@@ -70,13 +72,17 @@ class Mac:
     def _listing(self):
         lines = [(self.pid, 1, " ".join(ARGUMENTS)), *((2, self.pid, job) for job in self.jobs)] if self.pid else []
         seconds = self.cluster.now - self.started
-        return [_local_processes.Process(pid, parent, seconds, line) for pid, parent, line in lines]
+        others = [_local_processes.Process(3, 4, self.cluster.now - self.cluster.EPOCH, line) for line in self.programs]
+        return [*(_local_processes.Process(pid, parent, seconds, line) for pid, parent, line in lines), *others]
+
+    def _fast_forward(self, _folder, commit):
+        self.head, self.moved_at = commit, self.cluster.now
 
     def _checkout(self, folder, commit, _revision):
         commit = self.head if commit == "HEAD" else commit
         # A commit ends with its number.
         position = "same" if commit == self.head else "behind" if commit[-4:] > self.head[-4:] else "ahead"
-        return _local_mac.Checkout(folder, self.head, "main", "main", self.has_edits, position)
+        return _local_mac.Checkout(folder, self.head, "main", "main", self.has_edits, position, self.moved_at)
 
     def replacements(self):
         expand = os.path.expanduser
@@ -91,7 +97,7 @@ class Mac:
             (_local_processes, "listing", self._listing),
             (_local_mac, "_require_own_address", lambda _host: None),
             (_local_mac, "read_checkout", self._checkout),
-            (_mac_code, "fast_forward", lambda _folder, commit: setattr(self, "head", commit)),
+            (_mac_code, "fast_forward", self._fast_forward),
             (_mac_code, "check_imports", lambda _agent: None),
             (_mac_restart, "run_detached", _mac_restart.run),
         ]

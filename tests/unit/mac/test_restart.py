@@ -23,7 +23,14 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import (
     _local_mac,
     _local_processes,
 )
-from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import TOKEN, VARIABLE, library, wait_until
+from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import (
+    IS_REAL,
+    STAND_IN,
+    TOKEN,
+    VARIABLE,
+    library,
+    wait_until,
+)
 
 pytestmark = pytest.mark.slow
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -325,6 +332,28 @@ def test_only_what_a_restart_kills_is_a_job():
     assert [job["kind"] for job in _local_processes.jobs([10], processes)] == ["selfplay", "other", "training"]
 
 
+@pytest.mark.parametrize(
+    ("line", "seconds", "is_outdated"),
+    [
+        ("/opt/Python.app/Contents/MacOS/Python -u scripts/library.py --watch", 900, True),
+        ("python3 {folder}/scripts/library.py", 900, True),
+        ("python3 -m scripts.library", 900, True),
+        ("python3 scripts/library.py", 0, False),
+        ("python3 /elsewhere/scripts/library.py", 900, False),
+        ("python3 -m http.server", 900, False),
+        ("vim scripts/library.py", 900, False),
+    ],
+)
+def test_other_programs_of_the_checkout_are_outdated_if_they_are_older_than_its_commit(
+    mac, monkeypatch, line, seconds, is_outdated
+):
+    line = line.format(folder=mac.folder)
+    processes = [_local_processes.Process(pid, pid - 1, seconds, line) for pid in (20, 21)]
+    monkeypatch.setattr(_local_processes, "listing", lambda: processes)
+    expected = ["library.py (PID 20)"] if is_outdated else []
+    assert observe(mac, commit=mac.head()).outdated_programs == expected
+
+
 @pytest.mark.parametrize("is_loaded", [True, False])
 def test_the_command_for_a_mac_without_the_collection_checks_its_machine_and_its_result(mac, is_loaded):
     (line,) = re.findall(r"^sh -c .*launchctl.*$", (ROOT / "docs/outages.md").read_text("utf-8"), re.MULTILINE)
@@ -334,6 +363,8 @@ def test_the_command_for_a_mac_without_the_collection_checks_its_machine_and_its
         command = line.replace("<mac>", name).replace("<address>", address).replace("8770", str(mac.port))
         return subprocess.run(["bash", "-c", command], capture_output=True, check=False).returncode
 
+    if not IS_REAL:
+        mac.write(mac.launchctl.with_name("plutil"), f"#!{sys.executable}\n{STAND_IN.read_text()}")
     before = mac.log_in() if is_loaded else None
     assert (paste("mac-studio", "100.64.0.10"), paste(mac.name, "100.64.0.1"), mac.calls()) == (1, 1, [])
     assert paste(mac.name, "100.64.0.10") == 0

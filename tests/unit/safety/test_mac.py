@@ -124,6 +124,18 @@ def test_a_long_wait_ends_with_the_update_of_the_mac(operator, mac):
     assert mac.started > max(process.started for process in operator.cluster.starts)
 
 
+@pytest.mark.parametrize("waits", [False, True])
+def test_an_update_names_the_programs_that_keep_the_old_code(operator, mac, waits):
+    (mac.home / "ai-service/scripts").mkdir()
+    (mac.home / "ai-service/scripts/master_loop.py").touch()
+    mac.programs = ["python3 scripts/master_loop.py"]
+    operator.push()
+    if waits:
+        operator.start_training("lambda-3", 900)
+    (note,) = operator.type(f"{UPDATE} -e p2p_busy_wait=6h").report["run"]["notes"]
+    assert note.endswith("until you restart them: master_loop.py (PID 3).")
+
+
 def test_a_commit_that_fails_on_a_node_never_reaches_the_mac(operator, mac):
     operator.push(BAD_COMMIT)
     assert outcome(operator.type(UPDATE))[0] == "failed"

@@ -34,13 +34,22 @@ def find(view: ClusterView) -> list[Finding]:
     evidence = [line for name, item in sorted(leading.items()) for line in _active_healers(name, item)]
     can_switch_off = any(_switches_on(item["written"]["environment"]) for item in leading.values()) and bool(evidence)
     if leader and not view.is_managed(leader):
-        switches = " and ".join(HEALER_SWITCHES)
-        evidence.append(f"{leader} cannot be checked; set {switches} to 0 there, for its next start")
-        if _mac_commands.is_mac(leader, view.cluster):
-            # On a line of its own, because the report shortens long lines.
-            evidence.append(f"add them to its launchd agent, and run on {leader}: `{_mac_commands.restart(leader)}`")
+        evidence += _unmanaged_healers(leader, view)
     cause: Cause = "REMOTE_HEALER.switched_on" if can_switch_off else "REMOTE_HEALER.no_switch"
     return [_findings.make(cause, None, [*evidence, AUTO_DEPLOYER])]
+
+
+def _unmanaged_healers(leader: str, view: ClusterView) -> list[str]:
+    local = view.context.local_logs.get(leader)
+    if local and local.environments:
+        active = sorted({switch for environment in local.environments for switch in _switches_on(environment)})
+        lines = [f"{leader}: {switch} is not 0" for switch in active]
+    else:
+        lines = [f"{leader} cannot be checked; set {' and '.join(HEALER_SWITCHES)} to 0 there, for its next start"]
+    if lines and _mac_commands.is_mac(leader, view.cluster):
+        # On a line of its own, because the report shortens long lines.
+        lines.append(f"set them to 0 in its launchd agent, and run on {leader}: `{_mac_commands.restart(leader)}`")
+    return lines
 
 
 def _switches_on(environment: t.Mapping[str, str | None]) -> list[str]:

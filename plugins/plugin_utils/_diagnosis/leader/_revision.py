@@ -28,6 +28,21 @@ _COMMIT = re.compile(r"[0-9a-f]{40,64}")
 
 
 def find(view: ClusterView) -> list[Finding]:
+    """Report an unmanaged machine whose code does not follow that of the nodes."""
+    return [*_other_revision(view), *_self_updates(view)]
+
+
+def _self_updates(view: ClusterView) -> list[Finding]:
+    """Report a Mac whose start pulls new commits. Only a run on that Mac can read its agents."""
+    findings = []
+    for name, local in view.context.local_logs.items():
+        if local.self_updates and name in view.members and not view.is_managed(name):
+            restart = _mac_commands.restart(name)
+            findings.append(_findings.make("REVISION_SKEW.mac_updates_itself", name, local.self_updates, first=restart))
+    return findings
+
+
+def _other_revision(view: ClusterView) -> list[Finding]:
     """Report an unmanaged leader that does not run the revision that the nodes run or will get.
 
     A leader whose revision is unknown is only reported by a run that updates the nodes.

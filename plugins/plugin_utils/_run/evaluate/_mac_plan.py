@@ -200,6 +200,7 @@ class _Decision:
             "revision": revision(self.survey),
             "head": mac.checkout.head if mac and mac.checkout else None,
             "hosts_source": self.source,
+            "outdated_programs": list(mac.outdated_programs) if mac and self.commit else [],
         }
 
     def blocked(self, found: MacObstacle) -> MacPlan:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..._base import _changes
+from ..._base import _changes, _text
 from ..._report._run_types import MacObstacle, MacPlan, RunPlan
 from ..._report._types import Progress
 from .._state import RunState
@@ -78,6 +78,16 @@ def problems(state: RunState) -> list[str]:
     is_explained = state.plan.get("refusals") or (state.is_check_mode and state.plan["act"])
     skipped = {} if is_explained else _obstacles(state)
     return [f"{name} is skipped: {why['detail']}" for name, why in skipped.items() if why["reason"] != "failed"]
+
+
+def notes(state: RunState) -> list[str]:
+    """Return a sentence for each Mac on which other programs than the orchestrator still run the old code."""
+    sentences = []
+    for name, mac in latest_plan(state).get("macs", {}).items():
+        if mac["outdated_programs"]:
+            programs = _text.one_line(", ".join(mac["outdated_programs"]))
+            sentences.append(f"On {name}, these programs run the old code until you restart them: {programs}.")
+    return sentences
 
 
 def next_step(state: RunState, progress: Progress) -> list[str]:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import fnmatch
 import os
 import plistlib
@@ -17,6 +18,7 @@ from xml.parsers.expat import ExpatError
 
 from ....module_utils._node import command
 from ....module_utils._starts import invocation
+from ....module_utils._starts.environment_files import is_true
 from ..._base import _launchd, _regular_file
 
 FOLDER, ORCHESTRATORS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
@@ -24,6 +26,7 @@ FOLDER, ORCHESTRATORS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
 WATCHDOG = "com.ringrift.resilience.plist"
 # The PATH that launchd gives an agent.
 LAUNCHD_PATH = "/usr/bin:/bin:/usr/sbin:/sbin"
+_UPDATE_ASSIGNMENT = re.compile(rf"""\b{invocation.UPDATE_VARIABLE}=["']?(\w+)""")
 _CDATA_OR_COMMENT = re.compile(rb"(<!\[CDATA\[.*?\]\]>)|<!--.*?-->", re.DOTALL)
 
 
@@ -59,6 +62,23 @@ class Agent(t.NamedTuple):
     def service_folder(self) -> str:
         """The folder `ai-service` of the checkout."""
         return os.path.dirname(os.path.dirname(self.program[1])) if self.program else self.folder
+
+
+def self_updates(agent: Agent) -> list[str]:
+    """Return where the agent's start makes the orchestrator's checkout follow its remote, as for a node."""
+    name, path = invocation.UPDATE_VARIABLE, agent.service.path
+    found = [f"{path} sets {name}={agent.environment[name]}"] if is_true(agent.environment.get(name, "")) else []
+    lines = {path: [" ".join(agent.words)]}
+    for script in (os.path.join(agent.folder, word) for word in agent.words if word.endswith(".sh")):
+        with contextlib.suppress(OSError):
+            lines[script] = _regular_file.read(script).decode(errors="replace").splitlines()
+    for place, texts in lines.items():
+        commands = [text for text in texts if not text.lstrip().startswith("#")]
+        if any(map(invocation.updates_source, commands)):
+            found.append(f"{place} updates the checkout with git")
+        if any(is_true(value) for text in commands for value in _UPDATE_ASSIGNMENT.findall(text)):
+            found.append(f"{place} sets {name}")
+    return found
 
 
 def read(home: str, pattern: str = ORCHESTRATORS) -> tuple[list[Agent], str | None]:

@@ -32,10 +32,14 @@ def read(home: str) -> dict[str, LocalLog]:
         if agent.node:
             outputs = (agent.output, os.path.join(agent.folder, USUAL_LOGS[0]), agent.errors)
             paths.setdefault(agent.node, []).extend(filter(None, outputs))
-    logs = {
-        node: _read_in_time(list(dict.fromkeys(outputs)))._replace(is_running=_is_running(node))
-        for node, outputs in paths.items()
-    }
+    logs, watchdogs = {}, _local_agents.read(home, _local_agents.WATCHDOG)[0]
+    for node, node_paths in paths.items():
+        own = [agent for agent in agents if agent.node == node]
+        logs[node] = _read_in_time(list(dict.fromkeys(node_paths)))._replace(
+            is_running=_is_running(node),
+            environments=[agent.environment for agent in own],
+            self_updates=[place for agent in (*own, *watchdogs) for place in _local_agents.self_updates(agent)],
+        )
     return {**logs, UNKNOWN_NODE: LocalLog(error=error)} if error else logs
 
 

@@ -43,6 +43,8 @@ class Checkout(t.NamedTuple):
     requested_branch: str
     has_edits: bool
     position: Position
+    # When HEAD has last moved.
+    moved_at: float = 0.0
 
 
 class LocalMac(t.NamedTuple):
@@ -57,6 +59,8 @@ class LocalMac(t.NamedTuple):
     # Its own hosts file has changed since its process has started.
     has_newer_hosts_file: bool
     checkout: Checkout | None
+    # The checkout's other programs that have started before it got its commit.
+    outdated_programs: t.Sequence[str] = ()
 
 
 def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
@@ -80,7 +84,20 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
         bool(checkout and started_at and _runs_checkout(agent, host["port"], checkout, started_at)),
         bool(started_at and _has_changed(hosts_file_of(agent), started_at)),
         checkout,
+        _outdated_programs(checkout, [process for process in processes if process not in own]) if checkout else (),
     )
+
+
+def _outdated_programs(checkout: Checkout, processes: t.Sequence[_local_processes.Process]) -> list[str]:
+    """Return the name and PID of each process that runs a Python file of the checkout from before its last move."""
+    found = {}
+    for process in processes:
+        script = _local_processes.script_of(process, checkout.folder)
+        if script and process.seconds > time.time() - checkout.moved_at:
+            found[process] = f"{os.path.basename(script)} (PID {process.pid})"
+    pids = {process.pid for process in found}
+    # A child ends with its parent.
+    return [text for process, text in found.items() if process.parent not in pids]
 
 
 def _competes(options: invocation.OrchestratorOptions, host: Host) -> bool:
@@ -96,8 +113,7 @@ def _runs_checkout(agent: Agent, port: int, checkout: Checkout, started_at: floa
     reported = re.fullmatch(r"(?:.*@)?([0-9a-f]{7,64})", str(described.get("version")))
     if reported:
         return checkout.head.startswith(reported[1])
-    reflog = git(checkout.folder, "rev-parse", "--git-path", "logs/HEAD")
-    return not _has_changed(os.path.join(checkout.folder, reflog), started_at)
+    return checkout.moved_at <= started_at
 
 
 def _has_changed(path: str, since: float) -> bool:
@@ -173,6 +189,7 @@ def read_checkout(folder: str, commit: str, revision: str) -> Checkout:
         counts = git(folder, "rev-list", "--left-right", "--count", f"{head}...{commit}", "--")
         is_ahead, is_behind = (count != "0" for count in counts.split())
         position = ("diverged" if is_behind else "ahead") if is_ahead else "behind" if is_behind else "same"
+    reflog = os.path.join(folder, git(folder, "rev-parse", "--git-path", "logs/HEAD"))
     return Checkout(
         folder,
         head,
@@ -180,4 +197,5 @@ def read_checkout(folder: str, commit: str, revision: str) -> Checkout:
         revision if is_branch else DEFAULT_BRANCH,
         bool(git(folder, "status", "--porcelain", "--untracked-files=no")),
         position,
+        os.path.getmtime(reflog) if os.path.exists(reflog) else 0.0,
     )

@@ -61,11 +61,25 @@ def jobs(pids: t.Collection[int], processes: t.Sequence[Process]) -> list[Harmed
     return found
 
 
-def _kind(process: Process, is_descendant: bool) -> JobKind | None:
+def script_of(process: Process, folder: str) -> str | None:
+    """Return the Python file below `folder` that a process runs. `ps` does not show where a relative path starts."""
+    interpreter, script = command.script_of(_python_argv(process.line.replace(f"{folder}/", "").split()))
+    if interpreter != "python" or not script or os.path.isabs(script):
+        return None
+    path = script if script.endswith(".py") else f"{script.replace('.', '/')}.py"
+    starts = (folder, os.path.dirname(folder), os.path.join(folder, "scripts"))
+    return path if any(os.path.isfile(os.path.join(start, path)) for start in starts) else None
+
+
+def _python_argv(words: list[str]) -> list[str]:
     # A path may have spaces, and Python's framework on macOS is named `Python`.
-    words = process.line.split()
     start = next((index for index, word in enumerate(words) if command.is_python(word.lower())), None)
-    argv = words if start is None else ["python", *words[start + 1 :]]
+    return words if start is None else ["python", *words[start + 1 :]]
+
+
+def _kind(process: Process, is_descendant: bool) -> JobKind | None:
+    words = process.line.split()
+    argv = _python_argv(words)
     script = os.path.basename(command.script_of(argv)[1] or "")
     if command.is_listed_orchestrator(process.line) or script.startswith("ansible"):
         return None
