@@ -266,7 +266,8 @@ def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
     run = report["run"]
     if commit := _report_files.commit_of(run):
         current = _report_files.commits_in(report["after"])
-        _set_undo(run, _update_runs.find(commit, {}, current, _past_runs(state, run), {}))
+        seen = _inputs.observations({**state.others(), **state.checks()})
+        _set_undo(run, _update_runs.find(commit, {}, current, _past_runs(state, run), seen))
     audit = _changes.audit_events(steps, run, {"problems": report["problems"]}) if steps else []
     return report, _written(report, audit, settings)
 
