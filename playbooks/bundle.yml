@@ -1,6 +1,6 @@
 ---
 # Packs the files of the newest run, or of -e p2p_run=ID, into one archive for somebody who helps you: the report, the evidence, the audit log, the hosts
-# file and versions. Secrets are masked, and with -e p2p_mask_addresses=true also addresses. Connects to no node or other host.
+# file and versions. Secrets and addresses are masked. Connects to no node or other host.
 # If the hosts file can't be read, use -i localhost, -e p2p_hosts_file=PATH
 - name: Pack the files of a run for support
   hosts: localhost

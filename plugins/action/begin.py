@@ -15,7 +15,7 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
-from ..plugin_utils._report import _history, _report_files, _unfinished_runs
+from ..plugin_utils._report import _history, _report_files, _reports_directory, _unfinished_runs
 from ..plugin_utils._report._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.inputs import _command_line, _inputs, _probe_plan, _task_context, _variable_files
@@ -66,6 +66,7 @@ class ActionModule(_task_context.RunAction):
                 "controller": platform.node(),
             },
         }
+        _reports_directory.prepare(_report_files.directory_of(settings))
         playbooks = [name for name in _command_line.playbook_names() if name and name in _unfinished_runs.PLAYBOOKS]
         if playbooks and not self._task.check_mode:
             _unfinished_runs.mark(_report_files.directory_of(settings), playbooks[0], os.getppid())

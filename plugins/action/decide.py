@@ -20,7 +20,7 @@ from ..plugin_utils._observation import _rare_heartbeats
 from ..plugin_utils._report._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
-from ..plugin_utils._run.evaluate import _early_start
+from ..plugin_utils._run.evaluate import _early_start, _pulled_commit
 from ..plugin_utils._run.execute import (
     _finalize,
     _fulfilment,
@@ -98,8 +98,9 @@ class ActionModule(_task_context.RunAction):
         covered = _cluster_state.responses_by_node(views).keys() | unresponsive
         voters = [name for name in setup["voters_outside"] if name in expected and name not in covered]
         hosts_files = _voter_hosts_files.voters_to_query(setup, observed, views, _regular_file.digest(source))
-        is_update = not final and any(item["offered"] for item in _inputs.observations(state.checks()).values())
-        managed = task_vars["groups"].get("p2p", ()) if is_update else ()
+        first_checks = _inputs.observations(state.checks()).values()
+        has_new_code = not final and any(item["offered"] or _pulled_commit.has_moved(item) for item in first_checks)
+        managed = task_vars["groups"].get("p2p", ()) if has_new_code else ()
         others = [name for name in setup["expected"] if name in managed and name not in setup["scope"]]
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)
         is_special_run = self._task.check_mode or state.rolls_back or state.recovers

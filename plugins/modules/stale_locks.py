@@ -29,7 +29,8 @@ notes:
 options:
   coordination_dir:
     description: The folder of C(p2p_supervisor.json) and the C(flock) files. This is C(data/coordination) in the
-      orchestrator's folder. It may be missing.
+      orchestrator's folder. It may be missing, but the task fails if the orchestrator's folder is. In all paths, C(~)
+      is the home of the user who logs in, even with C(become).
     type: path
   logs_dir:
     description: The folder of C(p2p.pid) and C(p2p_keepalive.lock). This is C(logs) in the orchestrator's folder.

@@ -17,8 +17,8 @@ description:
     log, the hosts file, and the versions of ansible-core, the collection and Python.
   - C(p2p_run) selects the run. The default is the newest one in C(p2p_reports_directory). The archive is written there
     as C(p2p-support-RUN.tar.gz), with mode 0600. Its C(CONTENTS.txt) lists all files with size and digest.
-  - The secrets in the hosts file are masked everywhere. All other secrets were masked when the files were written. With
-    C(p2p_mask_addresses), each address is replaced by the same placeholder everywhere.
+  - The secrets in the hosts file are masked everywhere. All other secrets were masked when the files were written.
+    Unless C(p2p_mask_addresses) is false, each address is replaced by the same placeholder everywhere.
   - The module runs on the controller, and connects to no node or other host.
 extends_documentation_fragment:
   - ringrift.p2p.attributes

@@ -8,6 +8,7 @@ This file is not in `_locks`, because every change to that folder changes the lo
 
 from __future__ import annotations
 
+import os
 import typing as t
 
 from .._locks import cleaning, quarantine
@@ -33,9 +34,23 @@ def validation_errors(parameters: t.Mapping[str, t.Any]) -> list[str]:
     return errors
 
 
+def missing_checkouts(parameters: t.Mapping[str, t.Any]) -> list[str]:
+    """Return an error for each folder of locks whose checkout does not exist. The folder itself may be missing."""
+    errors = []
+    for option in ("coordination_dir", "logs_dir"):
+        if not parameters[option]:
+            continue
+        checkout = os.path.dirname(os.path.abspath(parameters[option]))
+        if option == "coordination_dir" and os.path.basename(checkout) == "data":
+            checkout = os.path.dirname(checkout)
+        if not os.path.isdir(checkout):
+            errors.append(f"{option}: {checkout} does not exist; give a folder in the orchestrator's checkout")
+    return errors
+
+
 def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object]:
     """Return the result of the module `stale_locks`."""
-    errors = validation_errors(parameters)
+    errors = validation_errors(parameters) or missing_checkouts(parameters)
     if errors:
         return {"failed": True, "msg": "; ".join(errors)}
     locks = cleaning.clean(check=check_mode, **parameters)

@@ -21,6 +21,8 @@ Arguments = t.Mapping[str, t.Any]
 ActionResult = t.Dict[str, t.Any]
 Variables = t.Dict[str, t.Any]
 _MODULES = "ansible_collections.ringrift.p2p.plugins.modules"
+# The options with patterns of paths on the node, and those with a path on the controller.
+_PATTERN_OPTIONS, _CONTROLLER_PATHS = ("paths",), ("bundle", "destination")
 # {module: its deprecated options}
 _DEPRECATED = {
     "bootstrap_seeds": ("placement",),
@@ -46,6 +48,21 @@ def documented_keys(module: str) -> tuple[str, ...]:
     return tuple(yaml_load(importlib.import_module(f"{_MODULES}.{module}").RETURN))
 
 
+def _node_paths(module: str) -> set[str]:
+    """Return the options of one of the collection's modules that hold paths on the node."""
+    options = yaml_load(importlib.import_module(f"{_MODULES}.{module}").DOCUMENTATION)["options"]
+    paths = {name for name, option in options.items() if "path" in (option.get("type"), option.get("elements"))}
+    return paths.union(_PATTERN_OPTIONS).difference(_CONTROLLER_PATHS)
+
+
+def _as_list(value: t.Any) -> list[t.Any]:
+    return value if isinstance(value, list) else [value]
+
+
+def _starts_in_home(value: object) -> bool:
+    return isinstance(value, str) and (value == "~" or value.startswith("~/"))
+
+
 class ModuleAction(ActionBase):
     """An action that runs the module of the same name, and returns only the keys in the module's `RETURN`.
 
@@ -56,7 +73,23 @@ class ModuleAction(ActionBase):
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         result: ActionResult = super().run(tmp, task_vars)
         warn_about_deprecated_options(self._task.action, self._task.args)
-        return {**result, **self.run_module(self._task.args, task_vars)}
+        return {**result, **self.run_module(self._with_login_home(self._task.args), task_vars)}
+
+    def _with_login_home(self, arguments: Arguments) -> Arguments:
+        """Return the arguments with `~` in the node's paths as the home of the user who logs in, as in the hosts file.
+
+        Under `become`, the module would expand it to root's home.
+        """
+        names = [name for name, value in arguments.items() if any(map(_starts_in_home, _as_list(value)))]
+        names = [name for name in names if name in _node_paths(self._task.action.rpartition(".")[2])]
+        if not names:
+            return arguments
+        home = self._remote_expand_user("~", sudoable=False)
+        expanded = dict(arguments)
+        for name in names:
+            paths = [home + path[1:] if _starts_in_home(path) else path for path in _as_list(arguments[name])]
+            expanded[name] = paths if isinstance(arguments[name], list) else paths[0]
+        return expanded
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         """Run the module on the node, and return its filtered result."""

@@ -54,6 +54,7 @@ RULES: tuple[Rule, ...] = (
     _machine.check_disk,
     _machine.check_processes,
     _machine.check_firewall,
+    _machine.check_open_ports,
     _gpus.find,
     _tailscale.find,
     _tailscale.check_peers,

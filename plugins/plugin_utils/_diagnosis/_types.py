@@ -77,6 +77,8 @@ class DiagnosisContext(t.NamedTuple):
     activity: Activity | None = None
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
+    # {node: the public address at which the controller could send it commands without a token}
+    open_ports: t.Mapping[str, str] = {}
 
 
 class RequiredWork(t.TypedDict):

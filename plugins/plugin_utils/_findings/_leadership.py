@@ -18,7 +18,7 @@ Cause = t.Literal[
     "LEADER_DISAGREEMENT.several", "LEADER_DISAGREEMENT.none", "LEADER_DISAGREEMENT.not_named", "LEADER_UNMANAGED.mac",
     "LEADER_UNMANAGED.other", "RAFT_ELECTS", "LEADER_ASTRAY", "LEADER_FORCED.flag", "LEADER_FORCED.by_requests",
     "LEADER_FORCED.by_itself", "COORDINATOR_ENV.wrong_node", "COORDINATOR_ENV.missing", "LEADER_UNKNOWN",
-    "LEADER_WITHOUT_STANDBY",
+    "LEADER_WITHOUT_STANDBY", "LEADER_NOT_VOTER.unlisted", "LEADER_NOT_VOTER.unfit",
 ]  # fmt: skip
 
 _QUORUM_LOST = Entry(
@@ -41,6 +41,14 @@ _DISAGREEMENT = Entry(
     "`stabilize` repairs the nodes that cause it, which the evidence lists. Running voters restart one at a time.",
     repair="restart",
     first=STABILIZE,
+)
+_NOT_VOTER = Entry(
+    "medium",
+    "The leader is not a voter, so followers keep dropping it and lose reports of trainings",
+    "Write `p2p_voters: [<voters>]` in the hosts file, which keeps their number odd, and run `stabilize`. Then restart "
+    "<leader> if it is a Mac.",
+    "RingRift's followers only accept a voter as their leader. They drop any other twice a minute.",
+    first=PREVIEW,
 )
 
 CAUSES: dict[Cause, Entry] = {
@@ -224,10 +232,14 @@ CAUSES: dict[Cause, Entry] = {
         "`preferred_leader` must be the name of a host, or the node ID of your own machine.",
         first=PREVIEW,
     ),
+    "LEADER_NOT_VOTER.unlisted": _NOT_VOTER,
+    "LEADER_NOT_VOTER.unfit": _NOT_VOTER._replace(
+        remedy="Make a voter the leader instead of <leader>.", first=STABILIZE.with_options("-e p2p_leader=<voter>")
+    ),
     "LEADER_WITHOUT_STANDBY": Entry(
         "info",
         "The leader is a single point of failure",
-        "Normally, no voter replaces a dead leader. Choose a successor now: a managed node that is neither ephemeral "
+        "Normally, no voter replaces a dead leader. Choose a successor now: a managed voter that is neither ephemeral "
         "nor behind NAT. Give it `role: standby_coordinator`; its idle GPU then causes no NO_WORK. If the leader "
         f"dies, run `{STABILIZE} -e p2p_leader=<node>`.",
         "Schedule `diagnose` with `p2p_notify` on a machine other than the leader, so that the next check alerts you "

@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from .._base._command import Command
-from ._entry import DIAGNOSE, PREVIEW, STABILIZE, STABILIZE_NODE, Entry, node_command
+from ._entry import DIAGNOSE, PREVIEW, RESTART_NODE, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
     "NOT_CONNECTED", "NOT_HEARD", "NOT_LISTED", "NODE_ID_MISMATCH.wrong_id", "NODE_ID_MISMATCH.other_member",
@@ -16,7 +16,8 @@ Cause = t.Literal[
     "SEEDS_UNREACHABLE.timed_out", "SEED_DEAD.wrong_address", "SEED_DEAD.node_is_down", "SEEDS_REFUSED",
     "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
     "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
-    "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks",
+    "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "SEED_RETIRED.listed", "SEED_RETIRED.dialled",
+    "PORT_OPEN",
 ]  # fmt: skip
 
 _NO_SEED = Entry(
@@ -106,6 +107,21 @@ CAUSES: dict[Cause, Entry] = {
     "SEED_DEAD.node_is_down": _DEAD_SEED._replace(
         severity="low", summary="A seed was left out because its node is not connected"
     ),
+    "SEED_RETIRED.listed": Entry(
+        "high",
+        "The node's seeds have the public address of a machine that has left the cluster",
+        "`stabilize` rewrites the lists. Whoever rents that address next would get the heartbeats, with the token.",
+        "If the address is still yours, add it to `p2p_pinned_seeds`.",
+        repair="configure",
+        first=STABILIZE,
+    ),
+    "SEED_RETIRED.dialled": Entry(
+        "high",
+        "The orchestrator still dials the public address of a machine that has left the cluster",
+        "Restart it, because it only reads its seeds at its start. Whoever rents that address next gets the "
+        "heartbeats, with the token.",
+        first=RESTART_NODE,
+    ),
     "SEEDS_REFUSED": Entry(
         "high",
         "Too few seeds are usable for a class of nodes",
@@ -143,31 +159,40 @@ CAUSES: dict[Cause, Entry] = {
     "PORT_CLOSED.firewall": Entry(
         "high",
         "The node's firewall seems to block other nodes",
-        "Open the orchestrator's port in the node's firewall. The rule in the evidence lasts until the next boot or "
-        "firewall reload, so add it to the firewall's configuration too.",
+        "Open the orchestrator's port in the node's firewall, to the members only. The rule in the evidence lasts "
+        "until the next boot or firewall reload, so add it to the firewall's configuration too.",
         "Look in the provider's console for another firewall. If the node is behind NAT, set `nat_blocked: true`.",
         first=node_command("nft list ruleset", "reads"),
     ),
     "PORT_CLOSED.voter": Entry(
         "high",
         "No node can connect to this voter",
-        "Open the port in its firewall or at its provider, or choose another voter.",
+        "Open the port to the members only, in its firewall or at its provider. Or choose another voter.",
         first=node_command("nft list ruleset", "reads"),
     ),
     "PORT_CLOSED.worker": Entry(
         "medium",
         "No node can connect to this worker, and it has no relay",
-        "Open the port in its firewall or at its provider. If it is behind NAT, set `nat_blocked: true` in its entry, "
-        "and run `stabilize`.",
+        "Open the port to the members only, in its firewall or at its provider. If it is behind NAT, set "
+        "`nat_blocked: true` in its entry, and run `stabilize`.",
         "The leader can't send it jobs, and it may keep losing the leader.",
         first=node_command("nft list ruleset", "reads"),
+    ),
+    "PORT_OPEN": Entry(
+        "medium",
+        "Orchestrators require no token on public addresses, so anyone may be able to kill jobs and delete data",
+        "Write `orchestrator_firewall: true` in your settings file, `inventory/group_vars/p2p.yml`, and run "
+        "`stabilize`. It restarts the nodes, which then admit only the members and your Tailscale network.",
+        "The controller has reached these ports. If the provider admits only the controller and the members, mute "
+        "this finding.",
+        first=PREVIEW,
     ),
     "FIREWALL_MISSING": Entry(
         "medium",
         "`orchestrator_firewall` is set, but the firewall is not active",
         "Follow the instruction in the evidence.",
-        "The orchestrator's port may be open to everyone. A container without systemd keeps this finding while the "
-        "setting is on.",
+        "The orchestrator's port may be open to everyone. A container with a public address keeps this finding while "
+        "the setting is on.",
         first=STABILIZE_NODE.with_options("-e orchestrator_firewall=true"),
     ),
     "TOKEN_MISMATCH.differs": _TOKEN_DIFFERS,

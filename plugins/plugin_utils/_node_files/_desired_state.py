@@ -67,6 +67,8 @@ class DesiredNode:
     deployment: PackedRelease | None = None
     # All files are written, even if those on the node could be kept.
     rewrite: bool = False
+    # Its restart starts a commit that no run has checked out, and that has not been tried.
+    has_untried_checkout: bool = False
 
     embedded = False
     # The file with the managed variables.

@@ -79,8 +79,8 @@ def why_inactive(settings: NodeSettings, observation: Observation, generation: s
 def allowed_sources(cluster: Cluster, extra_sources: t.Iterable[object] = ()) -> AllowedSources:
     """Return the members' addresses and the operator's `extra_sources`. Raises ValueError.
 
-    If the hosts file has no public address for a member, its source address is unknown. The operator's sources are
-    expected to cover such members.
+    If the hosts file has no public address for a member, its source address is unknown, unless it dials over
+    Tailscale. The operator's sources are expected to cover such members.
     """
     try:
         networks = {ipaddress.ip_network(str(value).strip(), strict=False) for value in extra_sources}
@@ -93,7 +93,8 @@ def allowed_sources(cluster: Cluster, extra_sources: t.Iterable[object] = ()) ->
         public, tailscale = host["public_address"], host["tailscale_address"]
         ip_addresses = [value for value in (public, tailscale) if value and address.is_ip_address(value)]
         networks.update(ipaddress.ip_network(value) for value in ip_addresses)
-        if public not in ip_addresses and not has_sources:
+        dials_over_tailscale = not public and tailscale and not host["userspace_tailscale"]
+        if public not in ip_addresses and not (has_sources or dials_over_tailscale):
             unknown.append(name)
     # nft before 0.9.9 rejects a set of overlapping networks.
     ipv4 = ipaddress.collapse_addresses(value for value in networks if isinstance(value, ipaddress.IPv4Network))

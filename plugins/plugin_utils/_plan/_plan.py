@@ -25,9 +25,9 @@ from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._types import Cluster
 from .._hosts_file._values import RELAY_KEYS
 from .._observation import _facts, _presence
-from . import _leader_succession, _needed_voters, _reachability, _relays, _seeds, _tailscale_addresses
+from . import _leader_succession, _needed_voters, _reachability, _relays, _retired_seeds, _seeds, _tailscale_addresses
 from ._reachability import AddressStatus
-from ._types import ClusterPlan
+from ._types import ClusterPlan, RetiredAddresses
 
 DEFAULT_SEEDS_MINIMUM = 3
 # A node keeps its seeds if the live ones among them belong to this many providers.
@@ -126,6 +126,9 @@ class _Planner:
         self.changeable: t.Collection[str] = self.members if touch is None else set(touch)
         # A pinned address with a node's name only counts in clusters that have this node.
         self.pins = [pin for pin in settings["pinned_seeds"] if pin["node"] in (None, *cluster["hosts"])]
+        self.retired = _retired_seeds.RetiredSeeds(cluster["hosts"], self.observations)
+        # A pin with a node's name is left out with that node, which a finding reports.
+        self.pins = [pin for pin in self.pins if pin["node"] or not self.retired.is_retired(pin["address"])]
         self.reach = _reachability.Reachability(
             self.members, self.observations, settings["away"], self.working, settings["unresponsive"]
         )
@@ -160,7 +163,7 @@ class _Planner:
         if self.leader and (takes_over or self.leader == self.cluster["preferred_leader"]):
             for name in _leader_succession.former_leaders(self.leader, self.observations):
                 nodes[name]["steps_down"] = True
-        return {
+        result: ClusterPlan = {
             "seeds": {node_class: seed_plan.result() for node_class, seed_plan in self.seeds.items()},
             "relays": self.relays.result(),
             "nat": self.reach.nat,
@@ -171,6 +174,25 @@ class _Planner:
             "leader": self.leader,
             "standby": self._standby(),
         }
+        retired = {name: self._retired_addresses(observation) for name, observation in self.observations.items()}
+        retired = {name: found for name, found in retired.items() if found["listed"] or found["dialled"]}
+        return {**result, "retired_seeds": retired} if retired else result
+
+    def _retired_among(self, addresses: t.Iterable[str], are_managed: bool) -> list[str]:
+        return self.retired.among(addresses, {pin["address"] for pin in self.pins}, are_managed)
+
+    def _retired_addresses(self, observation: Observation) -> RetiredAddresses:
+        """Return the retired addresses in the lists that a run can rewrite, and in those of the running process."""
+        lists, written, running = _lists_in_use(observation), observation["written"], observation["running"]
+        argv = [str(word) for word in running["argv"] or ()]
+        options = [*_option_addresses(argv, "--peers"), *_option_addresses(argv, "--relay-peers")]
+        managed = _retired_seeds.managed_list(observation["seeds"]["environment"]) if running["generation"] else []
+        dialled = self._retired_among(options, are_managed=False) + self._retired_among(managed, are_managed=True)
+        if written["generation"]:
+            listed = self._retired_among(_retired_seeds.managed_list(written["environment"]), are_managed=True)
+        else:
+            listed = self._retired_among([*lists["peers"], *lists["relay_peers"]], are_managed=False)
+        return {"listed": listed, "dialled": sorted(set(dialled))}
 
     def _standby(self) -> str | None:
         """Choose a replacement for the preferred leader among the nodes that the run can restart."""
@@ -186,6 +208,8 @@ class _Planner:
         kept = {}
         for name in sorted(self.working & self.observations.keys()):
             lists = _lists_in_use(self.observations[name])
+            if self._retired_among([*lists["peers"], *lists["relay_peers"]], are_managed=True):
+                continue
             if self._are_lists_usable(lists, _reachability.node_class(self.members[name]), minimum):
                 kept[name] = lists
         return kept
@@ -444,8 +468,8 @@ def _lists_in_use(observation: Observation) -> PeerLists:
 
 
 def _option_addresses(argv: t.Sequence[str], option: str) -> list[str]:
-    """Return the addresses in an option of the orchestrator's command line."""
-    for index, word in enumerate(argv):
+    """Return the addresses in an option of the orchestrator's command line. Its last value counts."""
+    for index, word in reversed(list(enumerate(argv))):
         name, equals, value = word.partition("=")
         if name == option:
             text = value if equals else argv[index + 1] if index + 1 < len(argv) else ""

@@ -72,6 +72,13 @@ class NatStatus(t.TypedDict):
     closed_by: list[str]
 
 
+class RetiredAddresses(t.TypedDict):
+    """The addresses of machines that have left the cluster, in a node's files and in its running process."""
+
+    listed: list[str]
+    dialled: list[str]
+
+
 class ClusterPlan(t.TypedDict):
     """The plan for the whole cluster."""
 
@@ -88,5 +95,7 @@ class ClusterPlan(t.TypedDict):
     leader: str | None
     # The best replacement for the preferred leader.
     standby: str | None
+    # Only the nodes that have such addresses are included.
+    retired_seeds: t.NotRequired[dict[str, RetiredAddresses]]
     # The unmanaged leader that the run makes step down.
     stepping_down: t.NotRequired[str]

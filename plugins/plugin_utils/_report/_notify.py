@@ -16,7 +16,7 @@ import time
 import typing as t
 
 from ...module_utils._node import files
-from . import _alerts, _snapshot, _webhook
+from . import _alerts, _reports_directory, _snapshot, _webhook
 from ._types import Report
 from .chat._terminal import Terminal
 
@@ -120,7 +120,7 @@ def _locked_state(directory: str, webhook_url: str) -> t.Iterator[_alerts.AlertS
     with contextlib.ExitStack() as stack:
         data = None
         with contextlib.suppress(OSError):
-            os.makedirs(directory, exist_ok=True)
+            _reports_directory.prepare(directory)
             folder = os.open(directory, os.O_RDONLY)
             stack.callback(os.close, folder)
             fcntl.flock(folder, fcntl.LOCK_EX)

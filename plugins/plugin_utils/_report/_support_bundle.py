@@ -190,7 +190,7 @@ def lines(path: str, bundle: SupportBundle) -> list[str]:
     nodes = sorted({item.split("/")[1] for item in bundle.sizes if item.startswith("evidence/")})
     top_level = [item for item in bundle.sizes if "/" not in item]
     addresses = (
-        "addresses are not masked; to mask them, run `ansible-playbook ringrift.p2p.bundle -e p2p_mask_addresses=true`"
+        "addresses are not masked, because p2p_mask_addresses is false"
         if bundle.addresses is None
         else f"{bundle.addresses} addresses, each with the same placeholder wherever it appears"
     )

@@ -204,8 +204,8 @@ argument_specs:
         description:
           - Whether only the cluster's members and your Tailscale network may reach the HTTP port, and the embedded
             orchestrator's election port. It needs systemd and nftables, and the run restarts the orchestrator for it.
-          - Each member needs a public IP address, or must be covered by O(orchestrator_firewall_sources). Otherwise,
-            the run reports C(FIREWALL_MISSING). Other ports are not affected.
+          - Each member needs a public IP address or Tailscale outside userspace mode, or must be covered by
+            O(orchestrator_firewall_sources). Otherwise, the run reports C(FIREWALL_MISSING). Other ports are not affected.
           - New rules expire after half an hour if the run can't confirm that the running nodes are connected.
         type: bool
         default: false

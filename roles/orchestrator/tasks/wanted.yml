@@ -7,13 +7,13 @@
   ansible.builtin.include_role:
     name: ringrift.p2p.p2p
     tasks_from: observe
-  when: p2p_judged is not defined
+  when: p2p_judged | default({}) | length == 0
 
 - name: Diagnose
   ansible.builtin.include_role:
     name: ringrift.p2p.p2p
     tasks_from: judge
-  when: p2p_judged is not defined
+  when: p2p_judged | default({}) | length == 0
 
 # The first judgement only has the files of nodes that need some.
 - name: Compute the desired state of each node

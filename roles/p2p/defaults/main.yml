@@ -81,7 +81,7 @@ p2p_force_restart: false
 p2p_use_tags:
 # Which run bundle.yml packs and rollback.yml takes back (empty: the newest one), and whether it masks addresses.
 p2p_run: ""
-p2p_mask_addresses: false
+p2p_mask_addresses: true
 # The cluster's secrets where nobody gives any: made by the first run, read by every later one. Empty: .secrets/ beside the hosts file.
 p2p_secrets_file: ""
 # The phase of a change of them, for rotate.yml: both | new.

@@ -322,4 +322,4 @@ argument_specs:
       p2p_mask_addresses:
         description: Whether C(bundle) masks addresses.
         type: bool
-        default: false
+        default: true

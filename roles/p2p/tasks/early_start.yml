@@ -13,5 +13,5 @@
 - name: Start the workers that are down
   ansible.builtin.include_tasks: restart_node.yml
   when:
-    - p2p_stopped is not defined
+    - p2p_stopped | default({}) | length == 0
     - inventory_hostname in p2p_wave.nodes

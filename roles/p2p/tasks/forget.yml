@@ -6,18 +6,34 @@
 - name: Reset the registered results
   ansible.builtin.set_fact:
     p2p_answering: {}
+    __p2p_awaited: {}
+    __p2p_controller_setup: {}
     p2p_end: {}
     p2p_evidence_kept: {}
     p2p_firewall_kept: {}
+    __p2p_followed: {}
     p2p_gone_forward: {}
+    __p2p_heartbeats: {}
     p2p_hosts_edited: {}
+    __p2p_hosts_file_restored: {}
+    p2p_judged: {}
     p2p_judged_again: {}
+    __p2p_leader_edited: {}
     p2p_lease: {}
     p2p_lease_released: {}
     p2p_lease_taken: {}
+    p2p_leases: {}
     p2p_leases_released: {}
+    __p2p_mac_confirmed: {}
+    __p2p_mac_restarted: {}
+    __p2p_mac_turn: {}
+    __p2p_model_turn: {}
+    __p2p_models_downloaded: {}
+    __p2p_models_uploaded: {}
     p2p_observed_again: {}
     __p2p_outcome: {}
+    p2p_pauses: {}
+    __p2p_purged: {}
     __p2p_repair: {}
     p2p_report_written: {}
     __p2p_restart: {}
@@ -26,9 +42,16 @@
     p2p_rivals_paused: {}
     p2p_rivals_put_back: {}
     p2p_rolled_back: {}
+    p2p_unheard: {}
+    __p2p_voters_hosts_file: {}
     p2p_waited: {}
     p2p_wave: {}
     p2p_withdrawn: {}
+
+- name: Forget that the earlier run has stopped
+  ansible.builtin.set_fact:
+    p2p_stopped: {}
+  when: p2p_stopped is defined
 
 - name: Reset the results of the role orchestrator
   ansible.builtin.include_role:

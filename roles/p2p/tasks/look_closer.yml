@@ -37,7 +37,7 @@
   ignore_errors: true  # the other voters or the workers are then the witnesses
   register: __p2p_voter_hosts_files
 
-# An update is judged by all nodes that have its commit.
+# A new commit is judged by all nodes that have it.
 - name: Check the code of the nodes outside the limit
   ringrift.p2p.node_info:
     node_id: "{{ item }}"

@@ -9,10 +9,10 @@
 - name: Acquire the leases
   ansible.builtin.include_tasks: lease.yml
   run_once: true
-  when: p2p_stopped is not defined
+  when: p2p_stopped | default({}) | length == 0
 
 - name: Restart the Mac, and let the voters confirm it
-  when: p2p_stopped is not defined
+  when: p2p_stopped | default({}) | length == 0
   block:
     - name: Read the voters' newer hosts file
       ansible.builtin.slurp:

@@ -8,7 +8,7 @@
   run_once: true
 
 - name: Prepare the repair
-  when: p2p_stopped is not defined
+  when: p2p_stopped | default({}) | length == 0
   block:
     - name: Acquire the leases
       ansible.builtin.include_tasks: lease.yml

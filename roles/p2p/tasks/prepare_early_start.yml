@@ -18,4 +18,4 @@
     - name: Make these workers the first wave
       ansible.builtin.include_tasks: next_wave.yml
       run_once: true
-      when: p2p_stopped is not defined
+      when: p2p_stopped | default({}) | length == 0

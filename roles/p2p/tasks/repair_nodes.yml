@@ -6,12 +6,12 @@
 - name: Save logs and state before the repair
   ansible.builtin.include_tasks: save_evidence.yml
   when:
-    - p2p_stopped is not defined
+    - p2p_stopped | default({}) | length == 0
     - inventory_hostname in __p2p_judged.evidence
 
 - name: Clear stale locks, and write seeds, relays and startup files
   ansible.builtin.include_tasks: repair_node.yml
   when:
-    - p2p_stopped is not defined
+    - p2p_stopped | default({}) | length == 0
     - inventory_hostname in __p2p_judged.nodes or inventory_hostname in __p2p_judged.housekeeping | default({})
     - inventory_hostname not in __p2p_judged.started_early | default([])

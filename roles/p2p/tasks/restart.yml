@@ -9,7 +9,7 @@
   loop_control:
     loop_var: p2p_wave_number
     label: "wave {{ p2p_wave_number }} of {{ __p2p_judged.waves | length }}"
-  when: p2p_stopped is not defined
+  when: p2p_stopped | default({}) | length == 0
 
 - name: Release the leases
   ansible.builtin.include_tasks: release.yml

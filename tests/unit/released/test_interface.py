@@ -30,6 +30,7 @@ CHANGED = {
     "role p2p: p2p_disk_limit_percent = 5": "a value up to 50 still is the least free share",
     'role p2p: p2p_busy = "wait"': "all playbooks have one default, and the upgrade notes have the step",
     "role p2p: p2p_busy_wait = 600": "the same",
+    "role p2p: p2p_mask_addresses = false": "a bundle is for other people, and the upgrade notes have the step",
     "role p2p: p2p_seeds_minimum = 2": "two seeds are still enough for a node to be configured",
 }
 

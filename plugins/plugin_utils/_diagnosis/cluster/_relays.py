@@ -14,6 +14,7 @@ from ....module_utils._node import address
 from ....module_utils._observation.schema import Observation
 from ..._findings import _findings
 from ..._findings._findings import Finding
+from ..._node_files import _firewall
 from ..._observation import _failure_detector
 from ..._observation._facts import process_age
 from .. import _repairs
@@ -47,15 +48,23 @@ def check_nat(view: ClusterView) -> t.Iterator[Finding]:
             )
         elif nat["closed_by"] and is_blocked:
             evidence = f"{failures} to it; the chain {nat['closed_by'][0]} drops packets by default"
-            rule = f"nft insert rule {nat['closed_by'][0]} tcp dport {host['port']} accept"
-            first = _findings.command_on_node(rule.split(), "changes")
-            yield _findings.make("PORT_CLOSED.firewall", name, [evidence, rule], first=first)
+            rule = _rule_for_members(nat["closed_by"][0], host["port"], view)
+            first = _findings.command_on_node(rule.split(), "changes") if rule else None
+            yield _findings.make("PORT_CLOSED.firewall", name, filter(None, [evidence, rule]), first=first)
         elif nat["moved"] and is_blocked:
             evidence = f"the node does not have the address {host['public_address']}, and {failures} to it"
             yield _findings.make("FILE_CONTRADICTION.moved", name, [evidence])
         elif nat["observed"] is False and declared:
             evidence = f"nat_blocked is set, but {nat['reached']} of {nat['asked']} nodes could connect to it"
             yield _findings.make("FILE_CONTRADICTION.nat_wrong", name, [evidence])
+
+
+def _rule_for_members(chain: str, port: int, view: ClusterView) -> str:
+    """Return the command that opens the port to the members' addresses only. It is empty if none is known."""
+    sources = _firewall.allowed_sources(view.cluster).sources
+    family, addresses = ("ip6", sources[6]) if chain.startswith("ip6 ") or not sources[4] else ("ip", sources[4])
+    members = ",".join(address.removesuffix("/32") if family == "ip" else address for address in addresses)
+    return f"nft insert rule {chain} {family} saddr {{ {members} }} tcp dport {port} accept" if members else ""
 
 
 def check_ports(view: ClusterView) -> t.Iterator[Finding]:

@@ -42,10 +42,20 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             cause: Cause = "SEEDS_UNREACHABLE.timed_out" if may_be_slow else "SEEDS_UNREACHABLE.no_other_seeds"
             command = _findings.command_on_node(["curl", "-m", "3", f"http://{dialled[0]}/health"], "reads")
             yield _findings.make(cause, node.name, evidence, first=command)
+    yield from _retired(node)
     updating = node.observation["orchestrator"]["self_updating"]
     if updating:
         evidence = [f"{update['location']}:{update['line']}: {update['command']}" for update in updating]
         yield _findings.make("SEEDS_NOT_LASTING", node.name, evidence)
+
+
+def _retired(node: NodeView) -> t.Iterator[Finding]:
+    """Report the address of a retired machine: in the node's files, or else in its process."""
+    found = node.view.plan.get("retired_seeds", {}).get(node.name)
+    if found and found["listed"]:
+        yield _findings.make("SEED_RETIRED.listed", node.name, [f"its lists have {', '.join(found['listed'])}"])
+    elif found:
+        yield _findings.make("SEED_RETIRED.dialled", node.name, [f"it was started with {', '.join(found['dialled'])}"])
 
 
 def check_plan(view: ClusterView) -> list[Finding]:

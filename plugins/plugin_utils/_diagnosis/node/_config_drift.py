@@ -74,7 +74,8 @@ def runs_other_revision(observation: Observation, desired: str | None) -> bool:
     orchestrator = observation["orchestrator"]
     revision = desired or (None if orchestrator["self_updating"] else orchestrator["revision"])
     started = orchestrator["running_revision"] or orchestrator["revision"]
-    is_mixed = desired and orchestrator["stale_files"]
+    # A checkout only moves while its orchestrator is stopped, even to the commit that the process runs.
+    is_mixed = desired and (orchestrator["stale_files"] or orchestrator["revision"] != desired)
     return bool(observation["running"]["pid"] and revision and started and (started != revision or is_mixed))
 
 

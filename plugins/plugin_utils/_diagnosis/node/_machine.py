@@ -12,7 +12,7 @@ from ....module_utils._observation.storage import NO_JOBS_PERCENT
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from .._view import NodeView, for_each_node
+from .._view import ClusterView, NodeView, for_each_node
 
 # The default of `p2p_disk_limit_percent`.
 DEFAULT_DISK_LIMIT = 85.0
@@ -107,6 +107,19 @@ def _descriptors(node: NodeView, descriptors: int, limit: int) -> Finding:
 def check_firewall(node: NodeView) -> t.Iterator[Finding]:
     """Report a firewall that the operator has requested, but that is not active."""
     missing = node.view.context.unfiltered.get(node.name)
-    if missing:
+    # A container can't have a firewall, and needs none if its provider publishes no port.
+    if missing and (node.host["public_address"] or node.observation["init"] == "systemd"):
         command = _catalogue.node_command(missing.command, "changes") if missing.command else None
         yield _findings.make("FIREWALL_MISSING", node.name, [missing.reason], first=command)
+
+
+def check_open_ports(view: ClusterView) -> t.Iterator[Finding]:
+    """Report once that orchestrators accept commands without a token on their public addresses."""
+    evidence = []
+    for name, address in sorted(view.context.open_ports.items()):
+        if name in view.observed:
+            is_container = view.observed[name]["init"] != "systemd"
+            limit = "; it has no systemd, so only its provider can close the port" if is_container else ""
+            evidence.append(f"{name} requires no token at {address}{limit}")
+    if evidence:
+        yield _findings.make("PORT_OPEN", None, evidence)

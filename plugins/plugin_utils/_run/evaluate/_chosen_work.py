@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import typing as t
 
 from ....module_utils._generation.restored_state import HostsFileRequest
@@ -22,6 +23,7 @@ from . import (
     _leader_rollback,
     _node_work,
     _protect,
+    _pulled_commit,
     _token_rollout,
     _work_limits,
 )
@@ -52,6 +54,7 @@ class ChosenWork(t.NamedTuple):
     second_leaders: dict[str, str] = {}
     # Why nodes that have other work don't get the keeper.
     unprotectable: SkippedNodes = {}
+    trial: _pulled_commit.Trial = _pulled_commit.Trial()
 
 
 def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> ChosenWork:
@@ -59,6 +62,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     work = WorkPlan([], [], [], {}, [], [])
     skipped: SkippedNodes = {}
     refusals: list[_leader_change.Refusal] = []
+    trial = _pulled_commit.Trial()
     if not _protect.is_only_goal(survey.settings):
         diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
@@ -66,6 +70,11 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         diagnosis = _with_forced_restarts(diagnosis, _outdated_leaders(survey, desired, diagnosis), desired.nodes)
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
+        can_wait = _work_limits.restarts_that_can_wait(work.restart, survey, desired, diagnosis)
+        trial = _pulled_commit.plan(survey, desired.nodes, can_wait)
+        if trial.held:
+            skipped.update((name, [why["detail"]]) for name, why in trial.held.items())
+            work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
         diagnosis = _with_skipped_repairs(diagnosis, skipped)
     # A node that restarts anyway gets up-to-date files.
     without_seeds = _work_limits.without_seeds(work.restart, desired.nodes)
@@ -75,6 +84,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     work, unprotectable = _with_protection(survey, desired, diagnosis, work, skipped)
     diagnosis = _protect.with_reasons(diagnosis, unprotectable)
     # A node with other work is not skipped. Its finding UNPROTECTED remains.
+    skipped = {name: reasons for name, reasons in skipped.items() if name not in trial.held}
     skipped = {**skipped, **{name: reasons for name, reasons in unprotectable.items() if name not in has_other_work}}
     unprotectable = {name: reasons for name, reasons in unprotectable.items() if name in has_other_work}
     if survey.is_leader_edited and desired.successor in work.restart:
@@ -83,6 +93,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         name: desired.nodes[name].rewritten(desired.plan["nodes"][name]) for name in (*outdated, *work.protect)
     }
     nodes, leader, successor = {**desired.nodes, **rewritten}, desired.plan["leader"], desired.successor
+    nodes.update((name, dataclasses.replace(nodes[name], has_untried_checkout=True)) for name in trial.watched)
     preferred = leader if leader in (survey.cluster["preferred_leader"], successor) else None
     needed = _leader_forecast.needed_restarts(diagnosis, preferred)
     leadership: LeaderPart = {
@@ -98,7 +109,9 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         if diagnosis["state"]["quorum"]["ok"] and set(needed) <= set(work.restart):
             leadership["unsolvable_problems"] = []
     effects = _effects(survey, desired._replace(nodes=nodes), work)
-    return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, refusals, unprotectable=unprotectable)
+    return ChosenWork(
+        work, skipped, nodes, diagnosis, effects, leadership, refusals, unprotectable=unprotectable, trial=trial
+    )
 
 
 def _with_skipped_repairs(diagnosis: Diagnosis, skipped: SkippedNodes) -> Diagnosis:

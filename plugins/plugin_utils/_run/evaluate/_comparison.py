@@ -55,6 +55,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         protected_by_restart=desired.protected_by_restart,
         activity=inputs.activity,
         local_logs=inputs.local_logs,
+        open_ports=inputs.open_ports,
     )
     cluster = {**cluster, "findings": cluster["findings"] + desired.manual_edits}
     return _diagnosis.diagnose(cluster, desired.plan, survey.observations, survey.settings, context)

@@ -103,6 +103,8 @@ def desired_nodes(
             if kept and not _pending.is_applied(node):
                 # Its files are written for another reason, so they get the planned lists, too.
                 node = node_class(name, settings, node_plan, *node_args)
+            if name in plan.get("retired_seeds", {}) and plan["retired_seeds"][name]["listed"]:
+                node = node.rewritten(node_plan)
             refusals = node.refusals()
             # Raises ValueError if a setting can't be written.
             _generation = node.generation

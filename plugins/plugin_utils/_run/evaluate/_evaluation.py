@@ -52,6 +52,9 @@ def evaluate(
         if trial["held"]:
             # These nodes still get their repairs.
             run_plan = _plan_run(facts._replace(inputs=inputs._replace(held=trial["held"])), settings_of, find_release)
+        pulled = run_plan.get("trial", {})
+        trial["after_worker"] += pulled.get("after_worker", [])
+        trial["held"].update(pulled.get("held", {}))
         run_plan = {**run_plan, "trial": trial, "commits": commits}
     if selected is not None:
         run_plan["selected"] = list(selected)
@@ -60,7 +63,7 @@ def evaluate(
     # The edit of the hosts file was refused, so the report must show the cluster as it is.
     unedited = survey(text, source, {**settings, "p2p_gone": [], "p2p_leader": ""}, scope, inputs)
     actual = _plan_run(unedited, settings_of, find_release)
-    return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
+    return _refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
 
 
 def _selected_nodes(
@@ -99,19 +102,23 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     steps = (required_step(refusal.advice, refusal.command) for refusal in advised)
     # Without a leader, the finding about that outage has the better advice.
     fallback = ["Resolve the reason above, then repeat the run", ""] if unsafe and facts.leaders else []
-    run_plan["required_step"] = next(steps, fallback)
+    # An outage has the more urgent step.
+    trial_step = [] if run_plan["is_degraded"] else list(chosen.trial.step)
+    run_plan["required_step"] = next(steps, fallback or trial_step)
+    if chosen.trial.after_worker or chosen.trial.held:
+        run_plan["trial"] = {"after_worker": list(chosen.trial.after_worker), "held": dict(chosen.trial.held)}
     refusals += [refusal.reason for refusal in unsafe]
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
         refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
-    run_plan = refused(run_plan, refusals) if refusals else run_plan
+    run_plan = _refused(run_plan, refusals) if refusals else run_plan
     if facts.inputs.early:
         # The first check can't prove that a former leader is down.
         run_plan["early"] = [] if facts.is_leader_edited else _early_start.workers_to_start(run_plan, desired.plan)
     return run_plan
 
 
-def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
+def _refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
     """Return the run plan without work, and with the reasons for that as its first problems."""
     before = run_plan["before"]
     problems = list(dict.fromkeys([*refusals, *before["problems"]]))

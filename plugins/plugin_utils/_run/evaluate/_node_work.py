@@ -137,6 +137,12 @@ def keeper_holds_jobs(
 
 def untested_changes(node: _desired_state.DesiredNode) -> list[_operator_settings.Change]:
     """Return whether a restart gives the node new code, new settings, or both."""
+    changes = _requested_changes(node)
+    return ["code", *changes] if node.has_untried_checkout and "code" not in changes else changes
+
+
+def _requested_changes(node: _desired_state.DesiredNode) -> list[_operator_settings.Change]:
+    """Return the untested changes that the run makes itself, and that its rollback would undo."""
     return _operator_settings.untested_changes(node.settings, node.generation, node.observation)
 
 
@@ -242,7 +248,7 @@ def _with_files(work: NodeWork, node: _desired_state.DesiredNode, connected: boo
             "coordinator": bool(_facts.coordinator_settings(observation)),
             "protected": bool(_protection.is_protected(observation)) or _facts.was_stopped(observation),
             "stopped": _facts.was_stopped(observation),
-            "changes": work["changes"],
+            "changes": _requested_changes(node),
         },
         "bundle": {
             "python_version": observation["python"]["version"],

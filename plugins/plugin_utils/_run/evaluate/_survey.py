@@ -80,6 +80,8 @@ class EvaluationInputs(t.NamedTuple):
     outside_files: t.Mapping[str, HostsFile] = {}
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
+    # The public addresses at which the controller could send commands without a token, by node.
+    open_ports: t.Mapping[str, str] = {}
     # The Mac that is the controller, if the run may restart it for `p2p_leader`.
     controller_mac: str | None = None
     # The limit has only that Mac, so the run changes no other nodes than `p2p_leader` needs.

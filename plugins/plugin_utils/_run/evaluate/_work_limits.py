@@ -50,10 +50,17 @@ def planned_voters(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
     """
     if len(survey.voters) <= _facts.UPSTREAM_MIN_VOTERS or desired.voter_change or not survey.runs_upstream:
         return []
+    return restarts_that_can_wait(survey.voters, survey, desired, diagnosis)
+
+
+def restarts_that_can_wait(
+    names: t.Iterable[str], survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
+) -> list[str]:
+    """Return the nodes among `names` that work, and that have no part in bringing about a single leader."""
     cannot_wait = {desired.successor, *_leader_forecast.needed_restarts(diagnosis, desired.plan["leader"])}
     cannot_wait.update(name for name, node in desired.plan["nodes"].items() if node["steps_down"])
     cannot_wait.update(_crashing_nodes(diagnosis), [survey.mac_move.name] if survey.mac_move else ())
-    return [name for name in survey.voters if name not in cannot_wait and not _job_risks.is_broken(name, diagnosis)]
+    return [name for name in names if name not in cannot_wait and not _job_risks.is_broken(name, diagnosis)]
 
 
 def _crashing_nodes(diagnosis: Diagnosis) -> set[str | None]:

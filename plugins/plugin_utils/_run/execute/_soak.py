@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ....module_utils._observation.schema import Observation
 from ..._base import _command, _text
 from ..._base._outcome import OutcomeStatus, StartedProcess
 from ..._findings import _catalogue, _findings
@@ -17,6 +18,7 @@ from ..._findings._catalogue import Trait
 from ..._report._run_types import RunPlan, former_leaders
 from .._state import RunState
 from .._types import Confirmation
+from ..evaluate import _pulled_commit
 from . import _handover, _waves
 
 # A long wait is split into this many checks, which are at least this many seconds apart.
@@ -167,6 +169,12 @@ def describe_reverts(state: RunState) -> list[str]:
     return [f"rolled back {_text.join_names(reverted)}, which had the same change as {_text.join_names(crashed)}"]
 
 
+def _starts_own_checkout(state: RunState, name: str, observation: Observation) -> bool:
+    """Return whether the node's new code is a commit that was already checked out when the run began."""
+    checked_out = observation["orchestrator"]["revision"]
+    return _pulled_commit.has_moved(observation) and state.plan.get("commits", {}).get(name, checked_out) == checked_out
+
+
 def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
     """Return what to do after a node has not stayed up with a change, and the command. It is empty otherwise.
 
@@ -178,6 +186,11 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
         return []
     kinds = {change for name in crashed for change in _changes(run_plan, name)}
     problem = f"{_text.join_names(crashed, 3)} did not stay up with the new {' and '.join(sorted(kinds))}"
+    for name in crashed:
+        observation = state.node(name).first_check.get("observation")
+        if "code" in _changes(run_plan, name) and observation and _starts_own_checkout(state, name, observation):
+            # No rollback moves a checkout that no run has moved.
+            return _pulled_commit.return_step(problem, observation)
     remaining = [name for name in lasting if kinds & _changes(run_plan, name)]
     if remaining:
         return _command.required_step(f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK)

@@ -31,7 +31,7 @@ HOSTS = {
     "six": {"belongs": True, "public_address": "2001:db8::6", "tailscale_address": None},
     "ended": {"belongs": False, "public_address": "203.0.113.9", "tailscale_address": "100.64.0.9"},
 }
-HIDDEN = {"behind": {"belongs": True, "public_address": None, "tailscale_address": "100.64.0.7"}}
+HIDDEN = {"behind": {"belongs": True, "public_address": None, "tailscale_address": None}}
 
 
 def made(hosts=None, given=(), asked=True, **seen):
@@ -94,6 +94,12 @@ def test_the_firewall_is_removed_with_its_setting():
     there = {path: {"exists": True, "sha256": "1"} for path in (firewall.RULES_FILE, firewall.MEMBERS_FILE)}
     assert made(asked=False, files=there).generation["remove"] == [firewall.RULES_FILE, firewall.MEMBERS_FILE]
     assert made(files=there).generation["remove"] == []
+
+
+@pytest.mark.parametrize(("is_userspace", "is_active"), [(False, True), (True, False)])
+def test_a_member_that_dials_over_tailscale_needs_no_public_address(is_userspace, is_active):
+    mac = {"belongs": True, "public_address": None, "tailscale_address": "100.64.0.7"}
+    assert made({**HOSTS, "mac": {**mac, "userspace_tailscale": is_userspace}}).has_firewall is is_active
 
 
 @pytest.mark.parametrize(

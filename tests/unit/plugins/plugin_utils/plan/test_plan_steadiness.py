@@ -41,6 +41,7 @@ def running(observations, planned):
         node = planned["nodes"][name]
         observation["running"] = {
             "pid": 1,
+            "generation": None,
             "argv": ["--peers", ",".join(node["peers"]), "--relay-peers=" + ",".join(node["relay_peers"])],
         }
     return observations

@@ -1,0 +1,90 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""No node keeps dialling the public address of a machine that has left the cluster."""
+
+from __future__ import annotations
+
+import os
+import re
+
+import pytest
+
+if os.geteuid() != 0:
+    pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
+
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
+
+pytestmark = pytest.mark.slow
+PLAY = "ansible-playbook playbooks/"
+STABILIZE = f"{PLAY}stabilize.yml"
+
+
+@pytest.fixture
+def operator():
+    with simulation.at_work(workers=4) as operator:
+        operator.type(f"{PLAY}setup.yml")
+        operator.push()
+        operator.type(f"{PLAY}update.yml")
+        yield operator
+
+
+def dialling(operator, address):
+    running = {name: operator.cluster.listener(name) for name in operator.nodes}
+    return [name for name, process in running.items() if process and address in ",".join(process.argv).split(",")]
+
+
+def listing(operator, address):
+    """Return the running nodes that have the address in a managed file."""
+    folders = {
+        name: operator.cluster.folder / name / "etc" for name in filter(operator.cluster.responds, operator.nodes)
+    }
+    return [
+        name
+        for name, folder in folders.items()
+        if any(address.encode() in path.read_bytes() for path in folder.rglob("*") if path.is_file())
+    ]
+
+
+def switch_off(operator):
+    """Switch off a worker that is a seed, and return it with its address."""
+    gone = operator.workers[0]
+    address = next(address for address, name in simulated.ADDRESSES.items() if name == gone)
+    operator.cluster.machines[gone].power_off()
+    operator.cluster.sleep(900)
+    assert dialling(operator, address)
+    return gone, address
+
+
+def edit_entry(operator, name, replacement):
+    file = operator.cluster.hosts_file
+    file.write_text(re.sub(rf"  {name}:\n((?:    .*\n)*)", replacement, file.read_text()))
+    os.utime(file, (operator.cluster.now, operator.cluster.now))
+
+
+def test_the_run_that_retires_a_machine_rewrites_the_lists_and_next_restarts_the_nodes(operator):
+    gone, address = switch_off(operator)
+    before, run = operator.processes(), operator.type(f"{STABILIZE} -e p2p_gone={gone}")
+    assert not listing(operator, address), operator.transcript()
+    assert operator.processes() == before
+    assert run.report["verdict"] == "degraded"
+    last = operator.follow(run)
+    assert not dialling(operator, address), operator.transcript()
+    assert last.report["verdict"] != "degraded"
+    assert not operator.type(STABILIZE).report["changes"]
+
+
+def test_a_machine_that_is_only_offline_restarts_no_node(operator):
+    gone, _address = switch_off(operator)
+    edit_entry(operator, gone, lambda match: re.sub(r"    status: .*\n", "", match[0]) + "    status: offline\n")
+    before = operator.processes()
+    operator.finish(STABILIZE)
+    assert operator.processes() == before, operator.transcript()
+
+
+def test_a_deleted_entry_counts_as_retired(operator):
+    gone, address = switch_off(operator)
+    edit_entry(operator, gone, "")
+    operator.finish(STABILIZE)
+    assert not listing(operator, address) + dialling(operator, address), operator.transcript()
