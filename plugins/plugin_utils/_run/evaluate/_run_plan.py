@@ -26,6 +26,8 @@ from ._chosen_work import ChosenWork
 from ._desired_cluster import DesiredCluster
 from ._survey import Survey
 
+MAX_WITNESSES = 3
+
 
 def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPlan:
     """Return the run plan."""
@@ -124,10 +126,19 @@ def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
         "newly_listed": change.new if change else [],
         # An unmanaged voter keeps its list until the operator restarts it, so the run can't wait for that.
         "listed_voters": list(cluster["voters"]) if change and set(survey.voters) <= set(leased) else [],
-        "endpoints": _inputs.endpoints([*cluster["voters"], *former], cluster),
+        "endpoints": _inputs.endpoints([*cluster["voters"], *former, *_witnesses(survey, diagnosis)], cluster),
         "asked": next((name for name in candidates if name in survey.observations), None),
         "leader_outside_limit": not state["leader_agreed"] and not set(leased) <= set(survey.scope),
     }
+
+
+def _witnesses(survey: Survey, diagnosis: Diagnosis) -> list[str]:
+    """Return the nodes that are queried for the heartbeats of an only voter, because no other voter receives them."""
+    if len(survey.voters) != 1:
+        return []
+    hosts, connected = survey.cluster["hosts"], diagnosis["state"]["connected_ids"]
+    others = [name for name in survey.members if name not in survey.voters]
+    return sorted(others, key=lambda name: (hosts[name]["nat_blocked"], name not in connected))[:MAX_WITNESSES]
 
 
 def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.Collection[str]) -> WorkPart:

@@ -37,6 +37,10 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
     shares_wave = name in run_plan["voters"] and len(set(wave["nodes"]) & set(run_plan["voters"])) > 1
     handover = run_plan.get("handover")
     takes_over = handover is not None and name == run_plan["successor"]
+    endpoints, listed = run_plan["endpoints"], [*run_plan["voters"], *run_plan["former_voters"]]
+    if len(run_plan["voters"]) == 1:
+        # The gate only accepts the evidence of voters, so it does not query the witnesses of an only voter.
+        endpoints = {other: addresses for other, addresses in endpoints.items() if other in listed}
     return {
         **work["service"],
         "leader_change": "takes_over" if takes_over else "steps_down" if name in former_leaders(run_plan) else None,
@@ -50,7 +54,7 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
         "former_voters": run_plan["former_voters"],
         "newly_listed": run_plan["newly_listed"],
         "voters_needed": voters_needed(run_plan, name),
-        "endpoints": {other: addresses for other, addresses in run_plan["endpoints"].items() if other != name},
+        "endpoints": {other: addresses for other, addresses in endpoints.items() if other != name},
         "window": settings["p2p_window"],
         "busy": settings["p2p_busy"],
         "busy_wait": wave["busy_wait"],
