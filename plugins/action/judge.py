@@ -18,6 +18,7 @@ from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._diagnosis import _activity
+from ..plugin_utils._hosts_file import _spelling
 from ..plugin_utils._node_files import _checkout_update, _source_release
 from ..plugin_utils._node_files._source_tree import PackedRelease
 from ..plugin_utils._node_files._types import NodeSettings
@@ -43,6 +44,7 @@ from ..plugin_utils._run.inputs import (
     _command_line,
     _inputs,
     _local_logs,
+    _open_ports,
     _probe_plan,
     _secrets_file,
     _task_context,
@@ -283,8 +285,10 @@ class _Check:
         find_release, limit = release_finder(), str(task_vars.get("ansible_limit") or "")
         # A recovery has its own rules for `p2p_gone`, which may name a new machine or a voter without an entry.
         settings: Settings = {**setup["settings"], "p2p_gone": []} if state.recovers else setup["settings"]
+        cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)
+        if not inputs.early:
+            inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed)))
         if settings["p2p_leader"]:
-            cluster = _inputs.read_cluster(self.text, self.source, settings)
             inputs = inputs._replace(controller_mac=_mac_check.controller_mac(state, cluster, limit))
         keeps_nodes = state.only_restarts_macs and not self._moves_leader(settings, inputs)
         if state.only_restarts_macs:

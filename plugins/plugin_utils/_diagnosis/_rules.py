@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ._view import Rule
 from .cluster import _hosts_file, _membership, _relays, _seeds, _tokens, _voters
-from .leader import _agreement, _condition, _remote_healers, _revision, _unmanaged
+from .leader import _agreement, _condition, _non_voter, _remote_healers, _revision, _unmanaged
 from .leader import _stalls as _leader_stalls
 from .node import (
     _checkout,
@@ -81,6 +81,7 @@ RULES: tuple[Rule, ...] = (
     _agreement.check_preferred_leader,
     _agreement.check_raft,
     _unmanaged.find,
+    _non_voter.find,
     _agreement.check_agreement,
     _condition.find,
     _condition.check_port,

@@ -234,7 +234,9 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "LEADER_NOT_VOTER.unlisted": _NOT_VOTER,
     "LEADER_NOT_VOTER.unfit": _NOT_VOTER._replace(
-        remedy="Make a voter the leader instead of <leader>.", first=STABILIZE.with_options("-e p2p_leader=<voter>")
+        summary="The leader can't become a voter, so followers keep dropping it and lose reports of trainings",
+        remedy="Make a voter the leader instead of <leader>.",
+        first=STABILIZE.with_options("-e p2p_leader=<voter>"),
     ),
     "LEADER_WITHOUT_STANDBY": Entry(
         "info",

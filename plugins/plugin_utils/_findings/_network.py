@@ -183,8 +183,7 @@ CAUSES: dict[Cause, Entry] = {
         "Orchestrators require no token on public addresses, so anyone may be able to kill jobs and delete data",
         "Write `orchestrator_firewall: true` in your settings file, `inventory/group_vars/p2p.yml`, and run "
         "`stabilize`. It restarts the nodes, which then admit only the members and your Tailscale network.",
-        "The controller has reached these ports. If the provider admits only the controller and the members, mute "
-        "this finding.",
+        "If the provider admits only the controller and the members to these ports, mute this finding.",
         first=PREVIEW,
     ),
     "FIREWALL_MISSING": Entry(

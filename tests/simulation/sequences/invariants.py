@@ -8,7 +8,13 @@ from __future__ import annotations
 import contextlib
 import re
 
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, HOSTS_FILE, NODES, VOTERS
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import (
+    BAD_COMMIT,
+    HOSTS_FILE,
+    MAC,
+    NODES,
+    VOTERS,
+)
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import UsersJob
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 
@@ -34,8 +40,9 @@ class Invariants:
         self.protected, self.stopped, self.in_maintenance = set(), set(), set()
         # The lines that the operator has added to the hosts file, each with its time.
         self.notes = {}
-        # The leaders that the operator has written into the hosts file by hand.
-        self.named_by_hand = set()
+        # The leaders that the operator has written into the hosts file by hand, and whether the last step was a
+        # complete repair of all nodes.
+        self.named_by_hand, self.has_repaired = set(), False
 
     def is_up(self, name):
         """Return whether a node has responded lately. One with a bad commit is down for a part of every minute."""
@@ -58,7 +65,7 @@ class Invariants:
         """Let time pass after a step, and check the invariants. `name` is the node to which an event happens."""
         cluster = self.cluster
         with cluster.simulating():
-            before = State(self, name)
+            before, self.has_repaired = State(self, name), False
             yield before
             cluster.sleep(SETTLE_SECONDS)
             expected = (self.protected | before.stay_up) - self.stopped - self.in_maintenance
@@ -73,6 +80,7 @@ class Invariants:
             # RingRift spreads the operator's own edit of `preferred_leader`, and obeys it at a start without any run.
             counted = leaders if before.has_run else leaders - (self.named_by_hand - before.leaders)
             require(len(counted) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
+            self.named_by_hand = set(filter(self.may_follow_hand_edit, self.named_by_hand))
             for job in (*before.jobs, *before.users_jobs):
                 is_lost = job.status not in (None, 0) and job not in before.doomed_jobs
                 require(not is_lost, "jobs", f"{job.argv[1]} on {job.machine.name} has died unannounced")
@@ -83,6 +91,13 @@ class Invariants:
             for other in sorted(self.in_maintenance & self.protected):
                 require(other not in before.started(), "maintenance", f"an orchestrator has started on {other}")
                 require(other not in frozen or cluster.listener(other), "maintenance", f"{other} was killed")
+
+    def may_follow_hand_edit(self, name):
+        """Return whether a file that the node may start with still prefers it. Its own copy counts until a run."""
+        files = [self.cluster.hosts_file]
+        if name != MAC and not self.has_repaired:
+            files.append(self.cluster.folder / f"{name}{HOSTS_FILE}")
+        return any(f"preferred_leader: {name}\n" in file.read_text() for file in files)
 
     def check_notes(self):
         """Check that no edit of the hosts file is lost, and that gossip can't replace it with a copy from before it."""
@@ -105,6 +120,9 @@ class Invariants:
         require(started <= announced, "preview", f"it has not announced the start of {sorted(started - announced)}")
         changed = {name for name, files in self.files().items() if files != before.files[name]}
         if cluster.mac_gossips and any("gossip can bring back" in line for line in preview.plan_lines):
+            changed.discard("controller")
+        if cluster.mac and _mentions(preview, MAC, "hosts"):
+            # The operator's file is the Mac's.
             changed.discard("controller")
         require(changed <= predicted.keys(), "preview", f"it has not announced changes of {sorted(changed)}")
         if not (run.failed or before.crashing or before.jobs or before.items):
@@ -134,6 +152,9 @@ class Invariants:
         voters = {name for name in affected & stable & set(VOTERS) if before.orchestrators[name]}
         require(len(voters) <= 1, "soak", f"the running voters {sorted(voters)} got a commit that does not stay up")
 
+        is_done = run.report is not None and run.report["result"]["status"] == "done"
+        is_whole = not (command.limit or command.tags or command.skip_tags or self.in_maintenance)
+        self.has_repaired = command.playbook == "stabilize" and is_done and is_whole
         before.stay_up = before.up - may_stop
         self.stopped -= announced & before.started()
         self.check_task(before, run, stable)

@@ -13,6 +13,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import signal
 
 import hypothesis
@@ -23,12 +24,14 @@ from ansible_collections.ringrift.p2p.tests.simulation.sequences import jobs
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, MAC, NODES, SETTING, VOTERS
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.invariants import Invariants, require
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 from hypothesis import HealthCheck, Phase
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
 MAX_NEXT_STEPS = 8
+MACS_FILE = "hosts_file_of_the_dead_mac"
 NEVER_WAIT = {"p2p_busy": "keep_trainings", "p2p_busy_wait": 0}
 # How much this process has played.
 played = collections.Counter()
@@ -142,8 +145,9 @@ class Sequences(RuleBasedStateMachine):
         for _step in range(MAX_NEXT_STEPS):
             self.run(playbook, variables, limit=limit)
             step = _next_step.next_step(self.last_run.report)
-            # The simulated Mac stays dead, so the operator takes the failover that is offered beside its start.
-            if failover := re.search(r"`(ansible-playbook \S+ -e p2p_leader=[^`]+)`", step.why):
+            # While the Mac is dead, the operator takes the failover that is offered beside its start.
+            failover = re.search(r"`(ansible-playbook \S+ -e p2p_leader=[^`]+)`", step.why)
+            if failover and not self.cluster.mac_is_up:
                 step = step._replace(command=failover[1])
             if step.waits or not step.command.startswith("ansible-playbook") or "<" in step.command:
                 break
@@ -153,6 +157,8 @@ class Sequences(RuleBasedStateMachine):
             playbook, variables, limit = parse_command(step.command)
         else:
             require(False, "next", f"it does not end: {[command for command, *_state in seen]}")
+        leaders = self.cluster.leaders()
+        require(step.why != "nothing" or len(leaders) < 2, "next", f"it has nothing to do, although {leaders} lead")
         if step.why == "nothing" and not (limit or self.checks.in_maintenance or playbook in ("rollback", "uninstall")):
             nodes = self.last_run.report["after"]["nodes"]
             unfit = [name for name in NODES if not (nodes[name]["connected"] and nodes[name].get("protected"))]
@@ -208,6 +214,29 @@ class Sequences(RuleBasedStateMachine):
     def mac_dies(self):
         with self.step():
             self.cluster.mac_is_up = False
+            shutil.copy2(self.cluster.hosts_file, self.cluster.folder / MACS_FILE)
+            if self.cluster.mac:
+                self.cluster.mac.unload()
+
+    @precondition(lambda self: not self.cluster.mac_is_up)
+    @rule(gossips=st.booleans())
+    def mac_returns(self, gossips=False):
+        """The Mac starts with the hosts file that it had when it died. The operator follows `next` on it."""
+        cluster, checks = self.cluster, self.checks
+        with self.step() as before:
+            shutil.copy2(cluster.folder / MACS_FILE, cluster.hosts_file)
+            # Later notes were written on another controller.
+            checks.notes = {note: date for note, date in checks.notes.items() if note in cluster.hosts_file.read_text()}
+            if cluster.mac:
+                cluster.mac.load()
+            else:
+                Mac(cluster)
+            cluster.mac_gossips = gossips
+            before.leaders.add(MAC)
+        had_one_other = len(set(cluster.leaders()) - {MAC}) == 1
+        self.follow_next()
+        is_split = MAC in cluster.leaders() and len(cluster.leaders()) > 1
+        require(not (is_split and had_one_other), "next", f"it has left {cluster.leaders()} as leaders")
 
     @rule(name=nodes, script=st.sampled_from(["train.py", "run_gpu_cmaes.py", "run_gpu_selfplay.py"]))
     def new_job(self, name, script):

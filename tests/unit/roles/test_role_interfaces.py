@@ -13,7 +13,7 @@ import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _providers
 
 # Keys of a host in the hosts file, or variables of the inventory.
-IN_HOSTS_FILE = ("p2p_voter_lost", "p2p_enabled", "p2p_hosts_file")
+IN_HOSTS_FILE = ("p2p_voters", "p2p_voter_lost", "p2p_enabled", "p2p_hosts_file")
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 
 

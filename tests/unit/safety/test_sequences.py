@@ -17,6 +17,7 @@ if os.geteuid() != 0:
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import steps
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC, SETTING, VOTERS, WORKERS
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.invariants import Violation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 
 FIRST, SECOND, THIRD = VOTERS
@@ -279,3 +280,26 @@ def test_next_repairs_the_second_leader_after_an_edit_by_hand_and_a_crash(play):
     play.edit_hosts_file(MAC)
     play.follow_next()
     assert play.checks.leaders() == {MAC}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("gossips", [False, True])
+def test_next_leaves_one_leader_after_the_mac_has_returned(play, gossips):
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.mac_dies()
+    play.failover(SECOND)
+    assert play.cluster.leaders() == [SECOND]
+    play.mac_returns(gossips)
+    assert play.cluster.leaders() == [SECOND]
+    play.failover(MAC)
+    assert play.cluster.leaders() == [MAC]
+
+
+@pytest.mark.slow
+def test_the_exception_for_a_hand_edit_ends_when_a_run_has_replaced_the_edit(play):
+    play.begin(leader=FIRST, by_hand=(), protected=True)
+    play.edit_hosts_file(SECOND)
+    assert play.checks.named_by_hand == {SECOND}
+    play.failover(THIRD)
+    with pytest.raises(Violation, match="leaders"), play.step():
+        play.cluster.machines[SECOND].is_forced = True

@@ -21,7 +21,6 @@ from .._leader_log import LeaderLog
 from .._view import ClusterView
 from ..node import _stalls, _tailscale
 from ..work import _logs
-from . import _non_voter
 
 
 def failover_command(node: str | None) -> Command:
@@ -30,12 +29,10 @@ def failover_command(node: str | None) -> Command:
 
 
 def find(view: ClusterView) -> list[Finding]:
-    """Report a preferred leader that does not lead and that the run cannot start, or one that should not lead."""
+    """Report a preferred leader that does not lead and that the run cannot start, or an unmanaged second leader."""
     if not _facts.runs_upstream(view.observed, {}):
         return []
-    if not view.plan["leader"]:
-        return _missing_leader(view)
-    return _second_leaders(view.plan["leader"], view) or _non_voter.find(view)
+    return _second_leaders(view.plan["leader"], view) if view.plan["leader"] else _missing_leader(view)
 
 
 def _missing_leader(view: ClusterView) -> list[Finding]:

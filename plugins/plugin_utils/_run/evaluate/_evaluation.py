@@ -63,7 +63,7 @@ def evaluate(
     # The edit of the hosts file was refused, so the report must show the cluster as it is.
     unedited = survey(text, source, {**settings, "p2p_gone": [], "p2p_leader": ""}, scope, inputs)
     actual = _plan_run(unedited, settings_of, find_release)
-    return _refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
+    return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
 
 
 def _selected_nodes(
@@ -111,14 +111,14 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
         refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
-    run_plan = _refused(run_plan, refusals) if refusals else run_plan
+    run_plan = refused(run_plan, refusals) if refusals else run_plan
     if facts.inputs.early:
         # The first check can't prove that a former leader is down.
         run_plan["early"] = [] if facts.is_leader_edited else _early_start.workers_to_start(run_plan, desired.plan)
     return run_plan
 
 
-def _refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
+def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
     """Return the run plan without work, and with the reasons for that as its first problems."""
     before = run_plan["before"]
     problems = list(dict.fromkeys([*refusals, *before["problems"]]))

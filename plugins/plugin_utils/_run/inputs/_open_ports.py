@@ -5,7 +5,11 @@
 
 from __future__ import annotations
 
+import errno
+import socket
+
 from ....module_utils._cluster import http, parallel
+from ....module_utils._node.address import split_host_port
 from ..._hosts_file._types import Cluster
 from ..._observation._facts import Observations
 from ..._plan import _reachability
@@ -27,7 +31,27 @@ def find(cluster: Cluster, observations: Observations) -> dict[str, str]:
         address = _reachability.public_address(cluster["hosts"][name])
         if address and not observations[name]["firewall"]:
             candidates[name] = address
-    rejections = parallel.map_in_threads(
-        lambda address: http.rejects(address, TIMEOUT_SECONDS), list(candidates.values()), MAX_THREADS
+    results = parallel.map_in_threads(
+        lambda name: _is_open(name, candidates[name], observations), list(candidates), MAX_THREADS
     )
-    return {name: candidates[name] for name, rejects in zip(candidates, rejections) if rejects is False}
+    return {name: candidates[name] for name, is_open in zip(candidates, results) if is_open}
+
+
+def _is_open(name: str, address: str, observations: Observations) -> bool:
+    rejects = http.rejects(address, TIMEOUT_SECONDS)
+    if rejects is not None:
+        return not rejects
+    # A controller without a route, as without IPv6, learns nothing about the port. The other nodes' probes decide then.
+    probes = (item["candidates"].get(address) for other, item in observations.items() if other != name)
+    return any(probe and probe["health"] for probe in probes) and _lacks_route(address)
+
+
+def _lacks_route(address: str) -> bool:
+    """Return whether this machine has no route to the address. Connecting a datagram socket sends nothing."""
+    host, port = split_host_port(address, http.DEFAULT_PORT)
+    try:
+        with socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_DGRAM) as routed:
+            routed.connect((host, port))
+    except OSError as error:
+        return error.errno in (errno.ENETUNREACH, errno.EHOSTUNREACH, errno.EAFNOSUPPORT)
+    return False

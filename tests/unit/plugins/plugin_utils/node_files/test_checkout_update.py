@@ -89,7 +89,7 @@ def test_a_node_whose_remote_fails_is_reported_and_not_changed(observed):
 
 
 def test_a_process_that_is_older_than_its_checkout_restarts(observed):
-    pulled, itself = sorted(observed)[:2]
+    pulled, itself = list(observed)[-2:]
     for name in (pulled, itself):
         observed[name]["observation"]["orchestrator"].update(revision=NEW)
     updating = [{"location": "/etc/cron.d/pull", "line": 1, "command": "git pull"}]

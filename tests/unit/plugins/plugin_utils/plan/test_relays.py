@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from types import SimpleNamespace
 
 import pytest
@@ -128,7 +129,11 @@ def test_a_nodes_own_firewall_is_not_reported_as_nat():
         for item in _relay_findings.check_nat(SimpleNamespace(plan=planned, cluster=cluster))
         if item["code"] == "PORT_CLOSED"
     ]
-    assert finding["node"] == "lambda-gh200-9" and "rule ip filter INPUT tcp dport 8770 accept" in finding["first"]
+    assert finding["node"] == "lambda-gh200-9"
+    assert re.fullmatch(
+        r"nft insert rule ip filter INPUT ip saddr \{ [\d./,]+ } tcp dport 8770 accept", finding["evidence"][1]
+    )
+    assert "saddr" in finding["first"]
 
 
 def test_a_connected_node_is_not_taken_for_one_behind_nat():

@@ -32,12 +32,25 @@ def test_a_port_is_open_if_the_controller_gets_through(
     probed = []
     monkeypatch.setattr(http, "rejects", lambda address, _timeout: probed.append(address) or rejects)
     observations = {
-        name: {"requires_token": {name: requires_token}, "firewall": firewall} for name in ("public", "tailscale")
+        name: {"requires_token": {name: requires_token}, "firewall": firewall, "candidates": {}}
+        for name in ("public", "tailscale")
     }
     assert _open_ports.find(_parser.parse(HOSTS, "hosts.yaml"), observations) == (
         {"public": ADDRESS} if is_open else {}
     )
     assert probed == ([ADDRESS] if is_probed else [])
+
+
+@pytest.mark.parametrize("lacks_route", [False, True])
+@pytest.mark.parametrize("is_reached", [False, True])
+def test_the_nodes_probes_only_count_if_the_controller_has_no_route(monkeypatch, lacks_route, is_reached):
+    monkeypatch.setattr(http, "rejects", lambda _address, _timeout: None)
+    monkeypatch.setattr(_open_ports, "_lacks_route", lambda _address: lacks_route)
+    observations = {
+        "public": {"requires_token": {"public": False}, "firewall": None, "candidates": {ADDRESS: {"health": True}}},
+        "tailscale": {"requires_token": {}, "candidates": {ADDRESS: {"health": is_reached}}},
+    }
+    assert bool(_open_ports.find(_parser.parse(HOSTS, "hosts.yaml"), observations)) is (lacks_route and is_reached)
 
 
 def test_open_ports_are_one_medium_finding_whose_remedy_lasts():
