@@ -122,6 +122,7 @@ class Activity(t.TypedDict):
     leaders_list: LeadersList | None
     disabled_work: t.Annotated[dict[str, list[str]], "each host, with the kinds of work that the hosts file disables"]
     leaders_delays: t.Annotated[list[LeadersDelay], "from the latest checks of the leader's process, oldest first"]
+    proven_commits: t.Annotated[list[str], "those that voters have run for a whole soak, oldest first"]
     check_times: t.Annotated[list[float], "when the checks of the last hour began, because these may cause stalls"]
 
 
@@ -145,6 +146,7 @@ def empty() -> Activity:
         "leaders_list": None,
         "disabled_work": {},
         "leaders_delays": [],
+        "proven_commits": [],
         "check_times": [],
     }
 
@@ -175,6 +177,7 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         "failures": first_check["failures"],
         "disabled_work": first_check["disabled_work"],
         "leaders_list": first_check["leaders_list"],
+        "proven_commits": first_check["proven_commits"],
         "check_times": first_check["check_times"],
     }
 

@@ -30,6 +30,8 @@ _MAY_RESTART_HEALTHY_NODES = (
     "orchestrator_disable_rivals",
 )
 _SPLIT: tuple[_catalogue.Code, ...] = ("LEADER_DISAGREEMENT", "LEADER_FORCED", "LEADER_UNMANAGED")
+# These explain no missing node and block no repair, so they never displace the step for one.
+_STANDING_RISKS: tuple[_catalogue.Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN")
 _OUTDATED_LEADER: tuple[_catalogue.Cause, ...] = ("REVISION_SKEW.leader_differs", "REVISION_SKEW.only_leader_is_old")
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
@@ -367,9 +369,8 @@ class _OpenFindings:
         ]
         self.quorum_lost = quorum_status(report["after"]) == "failed"
         self.repairable = [group for group in self.groups if group["repair"]]
-        self.manual = [
-            group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
-        ]
+        manual = [group for group in self.groups if not group["repair"] and group["code"] not in _STANDING_RISKS]
+        self.manual = [group for group in manual if group["severity"] not in ("low", "info")]
         self.outdated_leader = next((group for group in self.groups if group["cause_name"] in _OUTDATED_LEADER), None)
         unprotected = [group for group in self.groups if group["code"] == "UNPROTECTED"]
         self.protected_in_place = [group for group in unprotected if group["cause_name"] == "UNPROTECTED.no_keeper"]

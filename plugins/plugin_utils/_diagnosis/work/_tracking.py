@@ -8,11 +8,16 @@ from __future__ import annotations
 import typing as t
 
 from ....module_utils._observation.schema import Observation
+from ..._observation import _facts
 from .._activity import Activity
 from .._view import ClusterView
-from ..node import _gpus
+from ..node import _crashes, _gpus
 from . import _abandoned, _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _results, _streams, _trainings
 from ._workers import disabled_work, work_of
+
+MAX_PROVEN_COMMITS = 20
+# A run without a soak proves no commit that has run for less than this.
+MIN_PROOF_SECONDS = 120.0
 
 
 def with_activity(view: ClusterView) -> ClusterView:
@@ -25,6 +30,7 @@ def with_activity(view: ClusterView) -> ClusterView:
     activity: Activity = {
         **view.activity,
         "import_errors": _import_errors(view),
+        "proven_commits": _proven_commits(view),
         "leaders_list": _leaders_list.updated(view, work),
         "job_states": _jobs.job_states(view, work),
         "trained_at": _queue.last_training(view, work),
@@ -44,6 +50,25 @@ def with_activity(view: ClusterView) -> ClusterView:
     activity["results"] = _streams.with_streams(view._replace(activity=activity), work)
     activity["failures"] = _outcomes.updated(view._replace(activity=activity), work)
     return view._replace(activity=activity)
+
+
+def _proven_commits(view: ClusterView) -> list[str]:
+    """Return the commits that need no trial. One with which a node has crashed lately needs it again."""
+    proven, crashed = list(view.earlier["proven_commits"]), set()
+    for name, node in view.observed.items():
+        commit = node["orchestrator"]["running_revision"] or node["orchestrator"]["revision"]
+        has_soaked = (_facts.process_age(node) or 0.0) >= max(view.settings["p2p_soak"], MIN_PROOF_SECONDS)
+        if _crashes.recent_crashes(node) and not has_soaked:
+            crashed.add(commit)
+        elif (
+            has_soaked
+            and name in view.voters
+            and commit
+            and node["orchestrator"]["running_revision"]
+            and commit not in proven
+        ):
+            proven.append(commit)
+    return [commit for commit in proven if commit not in crashed][-MAX_PROVEN_COMMITS:]
 
 
 def _with_import_error(observation: Observation, error: str | None) -> Observation:

@@ -71,7 +71,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
         can_wait = _work_limits.restarts_that_can_wait(work.restart, survey, desired, diagnosis)
-        trial = _pulled_commit.plan(survey, desired.nodes, can_wait)
+        trial = _pulled_commit.plan(survey, desired.nodes, can_wait, diagnosis["activity"]["proven_commits"])
         if trial.held:
             skipped.update((name, [why["detail"]]) for name, why in trial.held.items())
             work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)

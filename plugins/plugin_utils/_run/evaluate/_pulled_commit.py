@@ -46,13 +46,16 @@ def return_step(problem: str, observation: Observation) -> list[str]:
     return required_step(f"{problem}. Return the checkouts to {commit}", command)
 
 
-def plan(survey: Survey, nodes: Nodes, restarted: t.Iterable[str]) -> Trial:
-    """Return the trial for the working nodes that the run would restart, and whose restart can wait."""
+def plan(survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Iterable[str]) -> Trial:
+    """Return the trial for the working nodes that the run would restart, and whose restart can wait.
+
+    The `proven` commits have worked before, and need none.
+    """
     moved = [name for name in restarted if has_moved(nodes[name].observation) and not nodes[name].update_due]
     # Without a soak, the operator has asked for no trial.
     commits = {str(nodes[name].software["revision"]) for name in moved if survey.settings["p2p_soak"]}
     trial = Trial()
-    for commit in sorted(commits):
+    for commit in sorted(commits.difference(proven)):
         part = _plan_commit(commit, [name for name in moved if nodes[name].software["revision"] == commit], survey)
         trial = Trial(
             [*trial.watched, *part.watched],
