@@ -179,8 +179,8 @@ argument_specs:
         description:
           - With RingRift's orchestrator, a worker is reported (C(NO_WORK)) if every check in this many seconds has found
             its GPUs idle or its requests for work not accepted, if a job has used no CPU time for that long, or if its
-            self-play has written no games for 1.5 times as long. The checks must be at most two hours apart.
-          - A limit below an hour also reports waiting work and a full queue sooner (C(WORK_STUCK)). Set it to V(0)
+            self-play has saved no games for six hours. The checks must be at most 90 minutes apart.
+          - A limit below an hour also reports waiting work, failing work and a full queue sooner (C(WORK_STUCK)). Set it to V(0)
             while the cluster is idle on purpose.
         type: float
         default: 3600

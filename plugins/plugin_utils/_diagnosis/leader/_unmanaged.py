@@ -77,7 +77,7 @@ def _crashing_leader(name: str, standby: str | None, view: ClusterView) -> Findi
         return None
     evidence = [f"each start ends with {log.start_error}"]
     names = {"leader": name, "failover": failover_command(standby)}
-    finding = _findings.make("LEADER_DOWN.crashes", None, evidence, names, first=log.search_command())
+    finding = _findings.make("LEADER_DOWN.crashes", None, evidence, names, first=log.quote_command(log.start_error))
     return {**finding, "dead_leader": name}
 
 

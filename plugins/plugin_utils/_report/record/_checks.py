@@ -75,12 +75,22 @@ def _check(report: Report, moment: float, known: t.Iterable[str]) -> Check:
         return Check(moment, dict.fromkeys(snapshot["nodes"], UNCHECKED), problems, causes=[_record.NO_NODE])
     causes: dict[str | None, list[ReportedFinding]] = {}
     for finding in snapshot["findings"]:
-        if finding["severity"] in SEVERE and _history.key(finding) not in symptoms:
+        is_cause = finding["severity"] in SEVERE and _history.key(finding) not in symptoms
+        if is_cause and not _trains_again(finding, report):
             causes.setdefault(finding.get("dead_leader", finding["node"]), []).append(finding)
     shared = _shared_cause(snapshot)
     nodes = {name: _node(node, causes.get(name, []), shared) for name, node in snapshot["nodes"].items()}
     down = _snapshot.missing_nodes(snapshot)
     return Check(moment, nodes, problems, down[:MAX_NAMES], len(down), snapshot["leader_agreed"], _why(snapshot, down))
+
+
+def _trains_again(finding: ReportedFinding, report: Report) -> bool:
+    """Return whether a node's last training has succeeded. Its share of failures falls later, but no time is lost."""
+    activity = report["history"].get("activity") if "history" in report else None
+    if finding["cause_name"] != "NO_WORK.trainings_fail" or not activity:
+        return False
+    known = activity["trainings"].get(finding["node"] or "")
+    return known is not None and known["finished_at"] is not None and not known["failures"]
 
 
 def _unverified(keys: t.Iterable[str], report: Report) -> list[str]:

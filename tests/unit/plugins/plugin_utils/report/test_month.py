@@ -28,7 +28,7 @@ from ansible_collections.ringrift.p2p.tests.simulation.monitored_cluster import 
     Incident,
     MonitoredCluster,
 )
-from hypothesis import Phase, given, settings
+from hypothesis import Phase, example, given, settings
 from hypothesis import strategies as st
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("utc")]
@@ -73,7 +73,7 @@ blips = st.tuples(
     st.floats(0, INTERVAL),
     st.floats(20, 1200),
 )
-examples = settings(max_examples=25, deadline=None, phases=[Phase.reuse, Phase.generate])
+examples = settings(max_examples=25, deadline=None, phases=[Phase.explicit, Phase.reuse, Phase.generate])
 
 
 def spread(chosen, first_check):
@@ -126,6 +126,7 @@ def test_a_flapping_node_has_an_open_alert_whenever_its_problem_lasts(kind, patt
     ),
     st.one_of(st.none(), st.tuples(st.integers(35, 40), st.integers(3, 7), offsets)),
 )
+@example([("trainings_fail", 14, 11, 50.0)], None)
 def test_the_hours_of_the_daily_message_are_those_of_the_truth(outages, sleep):
     incidents = [lasting(kind, node, *times) for (kind, *times), node in zip(outages, FEW_WORKERS)]
     asleep = [lasting("mac_asleep", MAC, *sleep)] if sleep else []
