@@ -33,6 +33,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import command,
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon, manual_trial, voters
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Cordon, Job, WorkLoop
@@ -394,6 +395,7 @@ class Cluster:
 
         return [
             (http, "_open", self._connect),
+            (_open_ports, "_lacks_route", lambda _address: False),
             (http, "_request", self._response),
             (http, "sample_round", sample_round),
             # Its thread would advance the clock out of turn, and a simulated process needs no waking.
