@@ -366,6 +366,8 @@ def test_the_command_for_a_mac_without_the_collection_checks_its_machine_and_its
     if not IS_REAL:
         mac.write(mac.launchctl.with_name("plutil"), f"#!{sys.executable}\n{STAND_IN.read_text()}")
     before = mac.log_in() if is_loaded else None
+    mac.write_agent(CORRECTED="1")
     assert (paste("mac-studio", "100.64.0.10"), paste(mac.name, "100.64.0.1"), mac.calls()) == (1, 1, [])
     assert paste(mac.name, "100.64.0.10") == 0
+    assert mac.service.status().environment["CORRECTED"] == "1"
     assert mac.health()["pid"] != before

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import errno
+import pathlib
 import plistlib
 import socket
 import subprocess
@@ -84,6 +85,8 @@ def test_the_first_command_starts_the_mac_and_never_kills_a_stalled_one(refuses,
     findings = Cluster().mac_died(refuses=refuses).judge()["before"]["findings"]
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
     assert _findings.first_command([down]) == f"ansible-playbook ringrift.p2p.{playbook} -l {MAC}"
+    manual = (pathlib.Path(__file__).resolve().parents[5] / "docs/outages.md").read_text(encoding="utf-8")
+    assert f"playbooks/{playbook}.yml -l <mac>" in manual.partition("## The leader is down")[2].partition("###")[0]
     assert "-e p2p_leader=" in down["remedy"]
     assert "returns as a second leader" in down["remedy"]
 
