@@ -61,6 +61,18 @@ def test_a_bad_commit_reaches_one_worker_and_next_takes_it_back(operator, line):
     assert operator.on(good) == list(operator.nodes), operator.transcript()
 
 
+@pytest.mark.parametrize("line", ["rollback.yml", "uninstall.yml"])
+def test_an_undo_that_keeps_the_checkouts_waits_for_the_trial(operator, line):
+    operator.type(f"""{STABILIZE} -e '{{"orchestrator_environment": {{"A_B": "1"}}}}'""")
+    commit = check_out(operator, operator.push())
+    run = operator.type(PLAY + line)
+    assert not started_with(operator, commit), operator.transcript()
+    assert status(run) != "done"
+    assert run.report["next"]["command"] == STABILIZE, operator.transcript()
+    operator.type(STABILIZE)
+    assert status(operator.type(PLAY + line)) == "done", operator.transcript()
+
+
 def test_a_good_commit_reaches_all_nodes_in_one_run(operator):
     commit = check_out(operator, operator.push())
     assert status(operator.type(STABILIZE)) == "done", operator.transcript()

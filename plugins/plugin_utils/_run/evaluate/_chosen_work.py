@@ -298,7 +298,11 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     stopped = [
         name for name in undone if not _node_work.are_files_unused(previews[name], observations[name]["running"])
     ]
+    keeps_code = [name for name in stopped if not _restores_code(previews[name])]
+    can_wait = _work_limits.restarts_that_can_wait(keeps_code, survey, desired, diagnosis)
+    untried, step = _pulled_commit.before_rollback(survey, nodes, can_wait, diagnosis["activity"]["proven_commits"])
     skipped = {
+        **untried,
         **_work_limits.needed_voters(stopped, undone, survey, desired, diagnosis),
         **_work_limits.skipped_voters(previews, survey),
         **_cluster_secrets.blocked_rollbacks(previews, observations),
@@ -327,4 +331,11 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     work = work._replace(touched=sorted({*work.touched, *files})) if copies else work
     leadership = _leader_rollback.leader_part(effects, leaders, bool(second_leaders))
     skipped = {**failed, **skipped}
-    return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, (), previews, files, copies, second_leaders)
+    chosen = ChosenWork(
+        work, skipped, nodes, diagnosis, effects, leadership, (), previews, files, copies, second_leaders
+    )
+    return chosen._replace(trial=_pulled_commit.Trial(step=step))
+
+
+def _restores_code(preview: ConfigResult) -> bool:
+    return "restores" in preview and bool(preview["restores"].get("revision"))

@@ -15,6 +15,7 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _providers, _text
 from ..._base._command import required_step
 from ..._diagnosis.node import _crashes
+from ..._findings._catalogue import STABILIZE
 from ..._observation import _facts
 from ..._report import _request
 from ..._report._types import Remaining
@@ -64,6 +65,20 @@ def plan(survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Ite
             trial.step or part.step,
         )
     return trial
+
+
+def before_rollback(
+    survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Iterable[str]
+) -> tuple[dict[str, list[str]], t.Sequence[str]]:
+    """Return why a rollback skips nodes, and the step for that. It can't try a commit, because it reverts no node."""
+    trial = plan(survey, nodes, restarted, proven)
+    skipped = {name: [why["detail"]] for name, why in trial.held.items()}
+    for name in trial.watched:
+        commit = _request.short(str(nodes[name].software["revision"]))
+        skipped[name] = [f"its restart would start {commit}, which has not been tried"]
+    if trial.step or not skipped:
+        return skipped, trial.step
+    return skipped, required_step("Try the checked-out commit first, and then run this again", STABILIZE)
 
 
 def _plan_commit(commit: str, due: t.Sequence[str], survey: Survey) -> Trial:
