@@ -30,7 +30,8 @@ _GAUNTLET_START = re.compile(r"Executing gauntlet work \S+: (.+) \(")
 _GAUNTLET_SUMMARY = re.compile(r"GAUNTLET SUMMARY: (.+)")
 # These are about the current item.
 _GAUNTLET_ENDS = ("Gauntlet completed: ", "Gauntlet execution error", "Gauntlet modules not available")
-_ITEM_ENDS = ("Training completed successfully", "Training failed: ", "Training subprocess ")
+_TRAINING_FAILURE = "Training failed: "
+_ITEM_ENDS = ("Training completed successfully", _TRAINING_FAILURE, "Training subprocess ")
 # The worker stops waiting for its item. A training goes on, but nobody reports it.
 TIMEOUT = re.compile(r"\[worker_pull\] _run_once\(\) timed out after (\d{1,9}(?:\.\d+)?)s")
 # Searching a large log for these is much faster than matching each line.
@@ -54,6 +55,7 @@ class LoggedTraining(t.TypedDict):
     # When the worker stopped waiting for it, and the time limit that it then named. Both are None otherwise.
     abandoned_at: float | None
     time_limit: float | None
+    has_failed: bool
 
 
 class LoggedWork(t.NamedTuple):
@@ -78,7 +80,9 @@ def parse(lines: t.Iterable[tuple[float, str]]) -> LoggedWork:
         elif claimed := _CLAIM.search(line):
             claim = Claim(claimed[1], logged_at, logged_at)
             if claim.work_type == "training":
-                trainings.append({"claimed_at": logged_at, "abandoned_at": None, "time_limit": None})
+                trainings.append(
+                    LoggedTraining(claimed_at=logged_at, abandoned_at=None, time_limit=None, has_failed=False)
+                )
         elif started := _GAUNTLET_START.search(line):
             current = (_model_name(started[1]), logged_at)
             gauntlets.append(current)
@@ -92,6 +96,8 @@ def parse(lines: t.Iterable[tuple[float, str]]) -> LoggedWork:
         elif claim and _TRAINING_START in line:
             claim = claim._replace(logged_at=logged_at, stage="running")
         elif claim and any(text in line for text in _ITEM_ENDS):
+            if claim.work_type == "training" and _TRAINING_FAILURE in line:
+                trainings[-1]["has_failed"] = True
             claim = claim._replace(logged_at=logged_at, stage="ended")
         elif claim and (timeout := TIMEOUT.search(line)):
             if claim.work_type == "training" and _is_in_round(claim, logged_at, float(timeout[1])):

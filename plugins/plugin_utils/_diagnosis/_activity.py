@@ -46,7 +46,10 @@ class LeadersDelay(t.TypedDict):
 # `in_transit` has not been compared yet, or still has time to arrive. `stranded` comes from a training that RingRift
 # does not deliver, and `missing` is lacking for any other reason. `recovered` has been copied by a run. `unknown` may
 # have arrived before the leader replaced or deleted it. Release 1.7.0 has stored `replaced`, which means the same.
-ModelState = t.Literal["training", "in_transit", "arrived", "missing", "stranded", "recovered", "unknown", "replaced"]
+# `unfinished` is left over from a training that has failed.
+ModelState = t.Literal[
+    "training", "in_transit", "arrived", "missing", "stranded", "recovered", "unfinished", "unknown", "replaced"
+]
 
 
 class Model(t.TypedDict):

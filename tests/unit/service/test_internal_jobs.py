@@ -164,6 +164,12 @@ def test_a_timeout_only_abandons_the_training_of_its_own_round(lines, is_abandon
     assert [item["abandoned_at"] is not None for item in work_log.parse(lines).trainings] == is_abandoned
 
 
+def test_a_failure_belongs_to_the_training_that_was_claimed_last():
+    failure = "Training failed: hex8_2p/v2: returncode=1, output="
+    lines = enumerate([TRAINING, TRAINS, failure, TRAINING, TRAINS, GAUNTLET, failure])
+    assert [item["has_failed"] for item in work_log.parse(lines).trainings] == [True, False]
+
+
 def test_an_abandonment_is_still_found_after_a_restart(orchestrator):
     orchestrator.logs(TRAINING, TRAINS, TIMEOUT, ago=60)
     assert [item["time_limit"] for item in orchestrator.work().trainings] == [300.0]

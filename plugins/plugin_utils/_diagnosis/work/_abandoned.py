@@ -71,6 +71,12 @@ def is_undeliverable(model: Model, node: Observation) -> bool | None:
     return None if training is None else training["abandoned_at"] is not None
 
 
+def is_from_failure(model: Model, node: Observation) -> bool:
+    """Return whether a training has saved this model after an early epoch, and has then failed."""
+    training = _training_of(model, node)
+    return training is not None and training["has_failed"]
+
+
 def abandons_trainings(view: ClusterView, name: str) -> bool:
     """Return whether a node has abandoned a training since a long one was last delivered."""
     known = view.activity["abandonments"]

@@ -136,7 +136,7 @@ def _state(model: Model, view: ClusterView, work: Work, name: str) -> ModelState
     """Compare a model with the leader's files."""
     state, file_name = model["state"], os.path.basename(model["path"])
     match = CANDIDATE.fullmatch(file_name)
-    if work.models is None or match is None or state in ("training", "arrived", "recovered"):
+    if work.models is None or match is None or state in ("training", "arrived", "recovered", "unfinished"):
         return state
     # A copy has another name, but the same date.
     copies = [
@@ -146,6 +146,8 @@ def _state(model: Model, view: ClusterView, work: Work, name: str) -> ModelState
     ]
     if copies:
         return "recovered" if all(other.startswith(COPY_PREFIX) for other in copies) else "arrived"
+    if name in view.observed and _abandoned.is_from_failure(model, view.observed[name]):
+        return "unfinished"
     is_undeliverable = _abandoned.is_undeliverable(model, view.observed[name]) if name in view.observed else None
     if state == "stranded" or is_undeliverable:
         return "stranded"

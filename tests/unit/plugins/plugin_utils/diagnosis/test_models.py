@@ -27,13 +27,13 @@ def cluster():
     return WorkingCluster()
 
 
-def claim(cluster, ago, is_abandoned, node=WORKER):
+def claim(cluster, ago, is_abandoned, node=WORKER, has_failed=False):
     """Add a training to a node's log."""
     claimed_at = cluster.now - ago
     end = {"abandoned_at": claimed_at + 300, "time_limit": 300.0} if is_abandoned else {}
     cluster[node]["logs_work"] = True
     cluster[node]["logged_trainings"].append(
-        {"claimed_at": claimed_at, "abandoned_at": None, "time_limit": None, **end}
+        {"claimed_at": claimed_at, "abandoned_at": None, "time_limit": None, "has_failed": has_failed, **end}
     )
 
 
@@ -57,6 +57,15 @@ def test_the_first_check_finds_a_model_of_which_the_queue_knows_nothing(cluster,
     assert cluster.findings[0]["severity"] == "high"
     assert cluster.findings[0]["repair"] == "models"
     assert cluster.evidence == f"/r/models/{MODEL}, finished 60 min ago"
+
+
+@pytest.mark.parametrize(("has_failed", "expected"), [(True, []), (False, [MISSING])])
+def test_what_a_failed_training_has_saved_is_no_finished_model(cluster, has_failed, expected):
+    claim(cluster, HOUR + 60, is_abandoned=False, has_failed=has_failed)
+    cluster.write_model(HOUR)
+    assert cluster.check() == expected
+    cluster.worker["logged_trainings"].clear()
+    assert cluster.check(600) == expected
 
 
 def test_a_model_has_time_to_arrive_and_may_arrive_late(cluster):

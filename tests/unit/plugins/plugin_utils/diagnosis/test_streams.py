@@ -123,7 +123,12 @@ def test_one_burst_among_successes_is_no_finding(cluster):
 
 
 def test_abandoned_trainings_are_no_failures(cluster):
-    training = {"claimed_at": cluster.now - 400, "abandoned_at": cluster.now - 100, "time_limit": 300.0}
+    training = {
+        "has_failed": False,
+        "claimed_at": cluster.now - 400,
+        "abandoned_at": cluster.now - 100,
+        "time_limit": 300.0,
+    }
     cluster.worker["logged_trainings"] = [{**empty_record(LoggedTraining), **training}]
     cluster.log("[worker_pull] _run_once() timed out after 300.0s")
     found = cluster.play(8, {"status": "timeout", "error": "timeout", "count": 3})
