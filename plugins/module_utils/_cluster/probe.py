@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import time
 import typing as t
-from concurrent.futures import ThreadPoolExecutor
 
 from .._node import address
-from . import http, self_report, work_queue
+from . import http, parallel, self_report, work_queue
 from . import view as views
 from .heartbeats import MAX_CLOCK_SKEW, RECENT_HEARTBEAT_SECONDS, HeartbeatTracker
 from .stall_watch import StallWatch
@@ -482,6 +481,9 @@ def _try_all(
 ) -> dict[str, tuple[CandidateResult, float | None]]:
     deadline = time.monotonic() + timeout
     # A candidate whose turn comes after the deadline counts as timed out.
-    with ThreadPoolExecutor(MAXIMUM_THREADS) as pool:
-        results = pool.map(lambda item: probe_candidate(item, deadline - time.monotonic(), is_upstream), candidates)
-        return dict(zip(candidates, results))
+    results = parallel.map_in_threads(
+        lambda candidate: probe_candidate(candidate, deadline - time.monotonic(), is_upstream),
+        candidates,
+        MAXIMUM_THREADS,
+    )
+    return dict(zip(candidates, results))
