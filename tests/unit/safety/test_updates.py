@@ -114,7 +114,7 @@ def test_a_wait_does_not_go_on_after_a_failure(operator):
     assert status(run) == "failed" and run.report["next"]["command"] is None and operator.on(commit) == []
 
 
-@pytest.mark.parametrize("options", ["", " -e p2p_busy_wait=60", " --check"])
+@pytest.mark.parametrize("options", ["", " -e p2p_busy_wait=60", " --check -e p2p_busy_wait=0"])
 def test_no_voter_gets_a_commit_that_no_worker_can_try(operator, options):
     commit = operator.push()
     for name in operator.workers:

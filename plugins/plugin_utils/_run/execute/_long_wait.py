@@ -28,14 +28,14 @@ def awaited_nodes(report: Report) -> list[str]:
     return _result.remaining(report, "jobs") if _result.status(report) == "unfinished" else []
 
 
-def deadline(first: Report, seconds: float) -> float:
-    """Return when the wait ends. The time that the first run has waited counts."""
-    return (epoch_seconds(first["run"]["started"]) or 0.0) + seconds
-
-
 def began(first: Report) -> float:
-    """Return when the wait began."""
-    return epoch_seconds(first["run"]["finished"]) or 0.0
+    """Return when the wait began. The time that the first run has waited counts."""
+    return epoch_seconds(first["run"]["started"]) or 0.0
+
+
+def deadline(first: Report, seconds: float) -> float:
+    """Return when the wait ends."""
+    return began(first) + seconds
 
 
 def own_runs(first: Report, later: t.Iterable[Report]) -> list[Report]:
