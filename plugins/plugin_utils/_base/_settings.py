@@ -120,7 +120,6 @@ class OptionSpec(t.TypedDict, total=False):
     choices: list[str]
     default: object
     no_log: bool
-    version_added: str
 
 
 OptionSpecs = t.Mapping[str, OptionSpec]
@@ -204,19 +203,6 @@ _ANSIBLE_OPTIONS = (
 NOT_SETTINGS = ("p2p_provider", "p2p_pauses")
 
 
-def is_added_later(option: OptionSpec) -> bool:
-    """Return whether a setting is newer than 1.1.0, the first release that rejected misspelt settings.
-
-    Some release then accepted its name, and all names that resemble it, as the operator's own variables.
-    """
-    return option.get("version_added", "1.0.0") not in ("1.0.0", "1.1.0")
-
-
-def ignored_value_warning(name: str, reason: str) -> str:
-    """Return the warning for a variable that has the name of a later setting, and a value that does not fit it."""
-    return f"Ignoring the variable {name}: {reason.rstrip('.')}. Correct it, or rename it if it is your own."
-
-
 def to_builtin(value: object) -> t.Any:
     """Convert `value` to Python's built-in types. Values from templates and vaults are often subclasses."""
     if isinstance(value, t.Mapping):
@@ -259,9 +245,6 @@ def validate(options: OptionSpecs, values: RawVariables) -> tuple[dict[str, t.An
     disk_limit = settings.get("p2p_disk_limit_percent")
     if disk_limit is not None and 0 < disk_limit < 1:
         errors.append(f"p2p_disk_limit_percent is {disk_limit:g}; expected a percentage, such as {100 * disk_limit:g}")
-    elif disk_limit is not None and disk_limit <= 50:
-        # A small value is the minimum free percentage, as in the first release.
-        settings["p2p_disk_limit_percent"] = 100 - disk_limit
     secrets = {name: settings[name] for name, option in options.items() if option.get("no_log") and name in settings}
     errors += [f"{name} must be a string" for name, value in secrets.items() if not isinstance(value, str)]
     errors += [
@@ -272,18 +255,6 @@ def validate(options: OptionSpecs, values: RawVariables) -> tuple[dict[str, t.An
     if any(_TWO_ARGUMENTS.match(str(argument)) for argument in settings.get("orchestrator_extra_args") or ()):
         errors.append('orchestrator_extra_args has two arguments in one item; split it, as in ["--name", "value"]')
     return settings, errors
-
-
-def ambiguity_warnings(raw: RawVariables, validated: RawVariables) -> list[str]:
-    """Return warnings for values that releases have interpreted differently. `validate` made `validated` from `raw`."""
-    name = "p2p_disk_limit_percent"
-    used = validated.get(name)
-    if not isinstance(used, (int, float)) or _name_matching.strip_punctuation(str(raw[name])) in (
-        f"{used:g}",
-        str(used),
-    ):
-        return []
-    return [f"{name}: {raw[name]} is read as percent free. To be unambiguous, write {used:g} (percent used)"]
 
 
 def _convert_types(options: OptionSpecs, values: RawVariables) -> tuple[dict[str, t.Any], list[str]]:
@@ -460,14 +431,14 @@ def validate_host_variables(
     node_options: OptionSpecs,
     variables: t.Mapping[str, RawVariables],
     play_variables: RawVariables,
-    typed: t.Container[str] = (),
+    has_own_playbook: bool = False,
 ) -> HostSettingsProblems:
     """Validate the settings in the variables of all hosts, including those that only one group's file sets.
 
     - `run_options` are the same for all hosts, and `node_options` apply to single nodes.
     - `variables` has the variables of each host, and `play_variables` those that the play or a role sets. Neither are
       rendered.
-    - `typed` are the names that can't be the operator's own. Only they are errors because of a later setting.
+    - `has_own_playbook` is whether a playbook of the operator runs, whose tasks may read variables with similar names.
     """
     hosts_by_variable: dict[str, list[str]] = {}
     for host, scope in variables.items():
@@ -479,26 +450,15 @@ def validate_host_variables(
         for name, option in {**run_options, **node_options}.items()
         if name.startswith(("p2p_", "orchestrator_"))
     }
-    # The play's variables also include the defaults of the roles.
-    set_in_play = {
-        name: play_variables[name]
-        for name in options
-        if play_variables.get(name) not in (None, options[name].get("default"))
-    }
     errors: dict[str, list[str]] = {}
     warnings: dict[str, list[str]] = {}
     unknown = {*play_variables, *hosts_by_variable}.difference(options)
-    added_later = [name for name, option in options.items() if is_added_later(option)]
-    # A later setting must not hide a typo of an earlier one, so the earlier ones take precedence.
-    misspelt = {**find_misspelt(unknown, added_later), **find_misspelt(unknown, options.keys() - added_later)}
-    for name, intended in sorted(misspelt.items()):
+    for name, intended in sorted(find_misspelt(unknown, options).items()):
         places = hosts_by_variable.get(name, ["the play"])
         scopes = [variables.get(place, play_variables) for place in places]
         if any(is_referenced(name, scope) for scope in scopes):
             continue
-        missing = any(intended not in {**set_in_play, **variables.get(place, {})} for place in places)
-        has_effect = missing and any(_has_effect(scope[name], intended, options[intended]) for scope in scopes)
-        if has_effect and (intended not in added_later or name in typed):
+        if any(_is_meant_as(scope[name], intended, options[intended], has_own_playbook) for scope in scopes):
             errors[f"Unknown setting {name}. Did you mean {intended}?"] = places
         else:
             warnings[f"Ignoring unknown setting {name}. Did you mean {intended}?"] = places
@@ -515,10 +475,7 @@ def validate_host_variables(
             if cache_key not in errors_by_value:
                 errors_by_value[cache_key] = validate({name: node_options[name]}, scope)[1]
             for error in errors_by_value[cache_key]:
-                if is_added_later(node_options[name]) and name not in typed:
-                    warnings.setdefault(ignored_value_warning(name, error), []).append(host)
-                else:
-                    errors.setdefault(error, []).append(host)
+                errors.setdefault(error, []).append(host)
     return HostSettingsProblems(
         *(
             [f"{text} (set for {_text.join_names(names)})" for text, names in messages.items()]
@@ -564,7 +521,12 @@ def is_referenced(name: str, variables: RawVariables) -> bool:
     return any(re.search(rf"\{{[{{%].*\b{re.escape(name)}\b", text, re.DOTALL) for text in texts if name in text)
 
 
-def _has_effect(value: object, name: str, option: OptionSpec) -> bool:
-    """Return whether `value` is valid for the setting and differs from its default."""
+def _is_meant_as(value: object, name: str, option: OptionSpec, has_own_playbook: bool) -> bool:
+    """Return whether a variable that resembles this setting is a mistake, and not the operator's own.
+
+    A list or a mapping, and any variable in the operator's playbook, only is if its value would change the setting.
+    """
+    if not has_own_playbook and not isinstance(value, (list, t.Mapping)):
+        return True
     settings, errors = validate({name: option}, {name: value})
     return not errors and settings.get(name) not in (None, option.get("default"))

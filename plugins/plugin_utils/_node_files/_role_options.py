@@ -12,7 +12,7 @@ from pathlib import Path
 from ansible.module_utils.common.yaml import yaml_load
 
 from .._base import _providers
-from .._base._settings import OptionSpec, OptionSpecs, OptionType, Settings, is_added_later
+from .._base._settings import DURATIONS, OptionSpec, OptionSpecs, Settings
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 
@@ -29,19 +29,12 @@ def defaults(role: str) -> t.Mapping[str, object]:
 def options(role: str) -> OptionSpecs:
     """Return the options in the role's argument specification."""
     specification = yaml_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
-    documented = specification["argument_specs"]["main"]["options"]
-    return {name: option if role == "p2p" else _with_real_type(option) for name, option in documented.items()}
-
-
-def _with_real_type(option: OptionSpec) -> OptionSpec:
-    """Return a later option of a node's role with the type of its default.
-
-    Its specification says `raw`. Ansible validates the options of a role that a play applies, and would otherwise
-    reject an operator's own variable of the same name.
-    """
-    if is_added_later(option) and option["type"] == "raw" and option.get("default") is not None:
-        return {**option, "type": t.cast(OptionType, type(option["default"]).__name__)}
-    return option
+    documented: dict[str, OptionSpec] = specification["argument_specs"]["main"]["options"]
+    # A duration is documented as `raw`, because Ansible would reject `3m` as an integer when a play applies the role.
+    return {
+        name: {**option, "type": "int"} if name in DURATIONS and option["type"] == "raw" else option
+        for name, option in documented.items()
+    }
 
 
 def default_settings() -> Settings:

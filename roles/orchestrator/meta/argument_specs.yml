@@ -191,7 +191,7 @@ argument_specs:
           - How many seconds systemd, or a container's on-start script, waits before it restarts the service. The
             default is 10, unless the node keeps its own unit. If jobs survive a crash, the keeper restarts the
             orchestrator itself, always after 10 seconds.
-        type: int
+        type: raw
       orchestrator_sandbox:
         description:
           - Whether systemd restricts what the orchestrator and the lock guard can access. By default, it restricts only
@@ -223,10 +223,10 @@ argument_specs:
           - A run itself kills the process after this time or 100 seconds, whichever is longer. The keeper kills an
             orchestrator with jobs at once, so that it can't stop them. RingRift's orchestrator needs over 120 seconds
             to stop while it is still starting. Unless this setting allows that much, a run may kill it early.
-        type: int
+        type: raw
       orchestrator_watchdog_seconds:
         description: systemd restarts the embedded orchestrator if it doesn't respond for this many seconds.
-        type: int
+        type: raw
         default: 60
       orchestrator_hang_seconds:
         description:
@@ -243,7 +243,7 @@ argument_specs:
           - V(false) switches off two of the loops with which RingRift's leader restarts other nodes over SSH. It is
             only written on a managed node that leads or takes over, restarts nothing, and takes effect at that node's
             next start.
-        type: raw
+        type: bool
         default: true
         version_added: 1.5.0
       orchestrator_stale_lock_paths:

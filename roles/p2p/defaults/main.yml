@@ -39,10 +39,10 @@ p2p_leader: ""
 p2p_switched_off: ""
 # The voters that are left, for recover.yml.
 p2p_survivors: []
-# Limits of the diagnosis: milliseconds, seconds, used percent (up to 50: least free percent).
+# Limits of the diagnosis: milliseconds, seconds, used percent.
 p2p_lag_limit_ms: 1000
 p2p_clock_limit: 5
-p2p_disk_limit_percent: 85
+p2p_disk_limit_percent: 70
 # A ready GPU is reported after this many seconds without a job. 0 means that the cluster may be idle.
 p2p_idle_limit: 3600
 # Findings that are known and accepted for a while: [{code, until (a date), reason, node (all nodes without it)}].

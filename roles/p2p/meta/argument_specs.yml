@@ -170,11 +170,10 @@ argument_specs:
         default: 5
       p2p_disk_limit_percent:
         description:
-          - A node is reported if this percentage of its disk space or inodes is in use (C(DISK_LOW)). A value up to
-            V(50) is read as the minimum free percentage instead. Unless you raise it, disk space counts from 70 percent,
-            where RingRift's leader stops sending jobs.
+          - A node is reported if this percentage of its disk space or inodes is in use (C(DISK_LOW)). RingRift's
+            leader sends no jobs to a node whose disk is 70 percent full.
         type: float
-        default: 85
+        default: 70
       p2p_idle_limit:
         description:
           - With RingRift's orchestrator, a worker is reported (C(NO_WORK)) if every check in this many seconds has found

@@ -2,6 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Validate the settings
+  ringrift.p2p.begin:
+  run_once: true
+
 - name: Fail unless exactly one node is chosen
   ansible.builtin.assert:
     that: ansible_play_hosts_all | length == 1

@@ -37,7 +37,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._settings import TASKS
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _later_runs, _schedulers
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _added_settings, _tags
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags, _task_context
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC, NODES, replaced
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NotSimulated
 
@@ -394,7 +394,7 @@ class Run:
             (_later_runs, "repeat", self._repeat_command),
             (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),
             (_schedulers, "read_crontab", lambda: ""),
-            (_added_settings, "load_extra_vars", lambda _loader: self.command.variables),
+            (_task_context, "load_extra_vars", lambda _loader: self.command.variables),
             *((Display, name, lambda *_, **__: None) for name in ("display", "warning", "v")),
             *((AnsibleModule, name, finish) for name in ("exit_json", "fail_json")),
             *((ActionBase, name, lambda *_, **__: {}) for name in ("run", "cleanup")),

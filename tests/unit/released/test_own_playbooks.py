@@ -57,13 +57,6 @@ def test_an_own_playbook_may_choose_its_hosts_with_a_variable(tmp_path):
     assert_warned(output, "p2p_hosts")
 
 
-@pytest.mark.parametrize("command", [["ringrift.p2p.diagnose"], ["ringrift.p2p.stabilize", "--check"]], ids=" ".join)
-def test_dry_run_is_accepted_where_nothing_changes(tmp_path, command):
-    status, output = run(fake_nodes.Nodes(tmp_path, 3), *command, "-e", "dry_run=true")
-    assert status == 0, output
-    assert_warned(output, "dry_run")
-
-
 @only_today
 @pytest.mark.parametrize("playbook", ["ringrift.p2p.stabilize", source.ROOT / "playbooks" / "rollback.yml"])
 def test_dry_run_is_rejected_where_our_own_playbook_would_change_something(tmp_path, playbook):
@@ -177,19 +170,3 @@ def test_an_own_variable_does_not_move_the_leader(outdated):
     report = json.loads((outdated.folder / "reports" / "latest" / "report.json").read_text())
     assert status == 0 and not report["run"].get("leader") and restarts(outdated), output
     assert RELEASE or "run `ansible-playbook ringrift.p2p.stabilize -e p2p_leader=nebius-2`" in output, output
-
-
-@pytest.mark.parametrize("playbook", ["ringrift.p2p.diagnose", PLAYBOOKS / "target.yml"], ids=["playbook", "role"])
-def test_own_variables_may_have_or_resemble_the_names_of_later_settings(tmp_path, playbook):
-    nodes = fake_nodes.Nodes(tmp_path, 5)
-    set_own_variables(
-        nodes,
-        p2p_protected=True,
-        p2p_leaders="hetzner-0",
-        p2p_protect=["ssh", "grafana"],
-        p2p_protect_by_restart="{{ defined_in_another_play }}",
-        orchestrator_hang_seconds="never",
-    )
-    status, output = run(nodes, playbook, "--check")
-    assert status == 0, output
-    assert RELEASE or "Ignoring the variable orchestrator_hang_seconds" in output, output

@@ -8,14 +8,11 @@ from __future__ import annotations
 import typing as t
 
 from ....module_utils._observation.schema import FolderSize
-from ....module_utils._observation.storage import NO_JOBS_PERCENT
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from .._view import ClusterView, NodeView, for_each_node
 
-# The default of `p2p_disk_limit_percent`.
-DEFAULT_DISK_LIMIT = 85.0
 #: From this percentage of its disk, RingRift's orchestrator stops working.
 DISK_FULL_PERCENT = 90.0  # DISK_LOW.full
 #: File descriptors are running out from this share of their limit.
@@ -42,8 +39,8 @@ def check_clock(node: NodeView) -> t.Iterator[Finding]:
 
 
 def disk_cause(used_percent: float, limit: float) -> Cause | None:
-    """Return the cause for a disk that is too full. An operator who has raised the limit accepts a fuller one."""
-    if used_percent < (limit if limit > DEFAULT_DISK_LIMIT else min(limit, NO_JOBS_PERCENT)):
+    """Return the cause for a disk that is too full."""
+    if used_percent < limit:
         return None
     return "DISK_LOW.full" if used_percent >= DISK_FULL_PERCENT else "DISK_LOW.almost_full"
 

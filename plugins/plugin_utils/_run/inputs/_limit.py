@@ -38,7 +38,7 @@ def hosts_of(word: str, groups: Groups) -> set[str]:
 
 
 def errors(limit: str, groups: Groups, is_task: bool) -> list[str]:
-    """Return why words of the limit can't be used. Only a task refuses a word that resembles no name."""
+    """Return why words of the limit can't be used. Only a task refuses the name of an excluded host."""
     matcher = NameMatcher([*groups, *groups.get("all", ())], in_text=True)
     members = set(groups.get("all", ())).difference(groups.get("p2p_excluded", ()))
     messages = []
@@ -51,7 +51,7 @@ def errors(limit: str, groups: Groups, is_task: bool) -> list[str]:
                 messages.append(f"-l {word} matches no member of the cluster. Remove it.")
         elif intended := matcher.missing(word, ()):
             messages.append(f"-l {word} matches no node. Did you mean {' or '.join(intended)}?")
-        elif is_task:
+        else:
             messages.append(f"-l {word} matches no node and no provider. Correct or remove it.")
     return messages
 

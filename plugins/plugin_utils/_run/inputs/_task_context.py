@@ -10,6 +10,7 @@ import contextlib
 import functools
 import hashlib
 import pathlib
+import re
 import typing as t
 
 from ansible import context
@@ -17,6 +18,7 @@ from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.template import Templar
 from ansible.utils.display import Display
+from ansible.utils.vars import load_extra_vars
 
 from ....module_utils._observation.schema import Observation
 from ..._base import _macos, _providers, _regular_file, _settings
@@ -25,6 +27,7 @@ from ..._base._node_plan import NodePlan
 from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings, Task
 from ..._base._task_results import ObserveResult
 from ..._base._template_safety import as_data
+from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
 from ..._node_files import _role_options
@@ -32,7 +35,7 @@ from ..._report import _alerts, _mutes, _notify, _plan_file, _report_files, _web
 from ..._report._run_types import RunPlan, RunSetup
 from ..._report._types import Report, SavedPlan
 from .._state import RunState
-from . import _added_settings, _command_line, _inputs, _limit, _pause, _tags, _task_settings, _typed_variables
+from . import _command_line, _inputs, _limit, _pause, _tags, _task_settings, _typed_variables
 
 display = Display()
 
@@ -68,7 +71,7 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     public_options = {name: option for name, option in options.items() if not option.get("no_log")}
     variables_by_host = {name: task_vars["hostvars"].raw_get(name) for name in task_vars["ansible_play_hosts_all"]}
     raw_values = _raw_options(public_options, task_vars)
-    if not _added_settings.requests_leader([raw_values, *variables_by_host.values()], action._loader):
+    if not _requests_leader(action, [raw_values, *variables_by_host.values()]):
         raw_values.pop("p2p_leader", None)
     # In a file, these would restart the cluster in every run, and confirm every timeout of the leader.
     for name in ("p2p_force_restart", "p2p_switched_off"):
@@ -78,16 +81,18 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     mutes, mute_warnings = _mutes.usable(
         raw_values.pop("p2p_muted_findings", None), functools.partial(_rendered, action)
     )
-    values = {
-        name: _added_settings.rendered(name, options[name], value, action._templar.template)
-        for name, value in raw_values.items()
-    }
+    values, render_errors = {}, []
+    for name, raw_value in raw_values.items():
+        try:
+            values[name] = _rendered(action, raw_value)
+        except ValueError as exc:
+            render_errors.append(f"{name} can't be rendered: {exc}")
     if isinstance(values.get("p2p_plan"), t.Mapping):
         # The deprecated stage `diagnose` keeps its result under this name.
         del values["p2p_plan"]
     valid, errors = _settings.validate(public_options, values)
     run_settings = t.cast(Settings, {**_role_options.default_settings(), **valid})
-    errors += _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)
+    errors += render_errors + _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)
     try:
         plan_to_follow(run_settings)
     except _plan_file.PlanFileError as exc:
@@ -97,19 +102,24 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
             secret_url(action, task_vars)
         except ValueError as exc:
             errors.append(str(exc))
+    typed_errors, typed_warnings = _command_line_problems(task_vars, variables_by_host)
+    errors += typed_errors
+    # An unknown name that is typed for a playbook of the collection already has its error.
+    has_own_playbook = not _command_line.runs_only_this_collection()
+    refused = set() if has_own_playbook else _command_line.typed_variables().keys() - {*options, *_node_options()}
+    play_variables = _without(task_vars, refused)
+    host_variables = {host: _without(scope, refused) for host, scope in variables_by_host.items()}
     host_validation = _settings.validate_host_variables(
-        options, _node_options(), variables_by_host, task_vars, _added_settings.typed_for_collection()
+        options, _node_options(), host_variables, play_variables, has_own_playbook
     )
     errors += host_validation.errors
-    warnings = [*host_validation.warnings, *_settings.ambiguity_warnings(values, valid)]
+    warnings = host_validation.warnings
     # In the operator's own playbook, a variable such as dry_run may be meant for other tasks.
-    without_effect = _settings.ineffective_variables(task_vars, context.CLIARGS.get("extra_vars") or ())
+    without_effect = _settings.ineffective_variables(play_variables, context.CLIARGS.get("extra_vars") or ())
     if _command_line.runs_changing_playbook() and not task_vars.get("ansible_check_mode"):
         errors += without_effect
     else:
         warnings += without_effect
-    typed_errors, typed_warnings = _command_line_problems(task_vars, variables_by_host)
-    errors += typed_errors
     for warning in [*warnings, *typed_warnings]:
         display.warning(_command_line.respelled(warning))
     for argument in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[1]:
@@ -156,6 +166,28 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     return run_settings
 
 
+def _without(variables: RawVariables, names: t.Container[str]) -> RawVariables:
+    return {name: value for name, value in variables.items() if name not in names}
+
+
+def _requests_leader(action: ActionBase, scopes: t.Iterable[RawVariables]) -> bool:
+    """Return whether `p2p_leader` is set with -e, and warn if it is only set in one of the `scopes`.
+
+    A change of leader is a one-time action. A stored variable would repeat it, or may merely describe the cluster.
+    """
+    value = next(filter(None, (scope.get("p2p_leader") for scope in scopes)), None)
+    if not value:
+        return False
+    if "p2p_leader" in load_extra_vars(action._loader):
+        return True
+    node = value if isinstance(value, str) and re.fullmatch(r"[\w.-]+", value) else None
+    display.warning(
+        "Ignoring p2p_leader, because it is not set on the command line. "
+        f"To change the leader, run `{_unmanaged.failover_command(node)}`."
+    )
+    return False
+
+
 def _rendered(action: ActionBase, raw_value: object) -> object:
     try:
         return _settings.to_builtin(action._templar.template(raw_value))
@@ -178,15 +210,16 @@ def chosen_settings(action: ActionBase, task_vars: Variables) -> set[str]:
 def _command_line_problems(
     task_vars: Variables, variables_by_host: t.Mapping[str, RawVariables]
 ) -> tuple[list[str], list[str]]:
-    """Return the errors and the warnings about -e and -l. With other playbooks, these may be for those."""
-    playbook, *others = _command_line.playbook_names() or [None]
-    if not playbook or others:
+    """Return the errors and the warnings about -e and -l. With a playbook of the operator, these may be for that."""
+    playbooks = list(filter(None, _command_line.playbook_names()))
+    if not playbooks or not _command_line.runs_only_this_collection():
         return [], []
     groups = _settings.to_builtin(task_vars.get("groups") or {})
     options = {**_role_options.options("p2p"), **_node_options()}
     typed = {str(name): value for name, value in _command_line.typed_variables().items()}
-    errors, warnings = _typed_variables.problems(playbook, typed, options, variables_by_host, groups)
-    return errors + _limit.errors(str(task_vars.get("ansible_limit") or ""), groups, playbook in TASKS), warnings
+    errors, warnings = _typed_variables.problems(playbooks, typed, options, variables_by_host, groups)
+    is_task = all(playbook in TASKS for playbook in playbooks)
+    return errors + _limit.errors(str(task_vars.get("ansible_limit") or ""), groups, is_task), warnings
 
 
 def _use_of_tags(action: ActionBase, task_vars: Variables, use_tags: bool | None) -> bool | None:
@@ -244,13 +277,12 @@ def typed_options() -> tuple[list[str], list[str]]:
 
 def parsed_secret(action: ActionBase, task_vars: Variables, name: str, parse: t.Callable[[object], _Value]) -> _Value:
     """Return what `parse` makes of a secret setting of the run, or of None if it is not set. Raises ValueError."""
-    return _added_settings.parsed(
-        name,
-        _role_options.options("p2p")[name],
-        _raw_options([name], task_vars).get(name),
-        lambda value: _settings.to_builtin(action._templar.template(value)),
-        parse,
-    )
+    try:
+        value = _rendered(action, _raw_options([name], task_vars).get(name))
+    except ValueError:
+        # The error of a template can quote it.
+        raise ValueError(f"{name} can't be rendered") from None
+    return parse(value)
 
 
 def notify_failure(action: ActionBase, task_vars: Variables) -> None:
@@ -392,17 +424,12 @@ class NodeSettingsReader:
             templar = Templar(loader=self._loader, variables={**variables, **context})
         for option, value in templates.items():
             try:
-                values[option] = _added_settings.rendered(option, _node_options()[option], value, templar.template)
+                values[option] = templar.template(value)
             except AnsibleError as exc:
                 render_errors.append(f"{option} can't be rendered: {exc}")
                 del values[option]
         values.update(self._overrides)
         if self._skips_restarts:
             values["orchestrator_restart"] = False
-        for option in values.keys() - templates:
-            # The stage `begin` has already warned about these.
-            specification = {option: _node_options()[option]}
-            if _added_settings.may_be_own_variable(option, specification[option]):
-                values[option] = None if _settings.validate(specification, values)[1] else values[option]
         valid, validation_errors = _settings.validate(_node_options(), values)
         return {**valid, "made_secrets": self._generated_secrets}, render_errors + validation_errors

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find the variables after -e that would have no effect, or not the intended one. Pure.
 
-The playbook of a task refuses all of them. The other playbooks have accepted them in earlier releases, so they only
-refuse plain mistakes, and warn about the rest.
+Every playbook refuses an unknown name. One that only reads may get the settings of the run that it checks, so it only
+warns about a setting that it does not read.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import typing as t
 
 from ..._base import _booleans, _settings
 from ..._base._name_matching import NameMatcher
-from ..._base._settings import TASKS, OptionSpecs, RawVariables
+from ..._base._settings import OptionSpecs, RawVariables
 from ..._findings import _catalogue
 from . import _limit
 
@@ -44,35 +44,26 @@ _GUESSES = {
     "rollback|undo|revert": _catalogue.ROLLBACK,
     "uninstall|remove|reset": _catalogue.UNINSTALL,
     "setup|install": _catalogue.SETUP,
-    "failover": f"{_catalogue.STABILIZE} -e p2p_leader=<node>",
+    "failover|(preferred_|new_)?leader": f"{_catalogue.STABILIZE} -e p2p_leader=<node>",
     "resume|unpause": "ansible-playbook ringrift.p2p.resume",
 }
 _COMMIT_GUESS = re.compile(r"((p2p|orchestrator)_)?(commit|branch|tag|ref|version)\Z|(p2p_)?revision\Z")
 
 
-class Problem(t.NamedTuple):
-    """A typed variable that does not do what it seems to."""
-
-    message: str
-    is_plain_mistake: bool = False
-
-
 def problems(
-    playbook: str,
+    playbooks: t.Sequence[str],
     typed: RawVariables,
     options: OptionSpecs,
     variables: t.Mapping[str, RawVariables],
     groups: _limit.Groups,
 ) -> tuple[list[str], list[str]]:
     """Return the errors and the warnings. `variables` has the unrendered variables of each host of the run."""
-    found = [
-        *_unknown_names(typed, options, variables, playbook in TASKS),
-        *_settings_of_other_playbooks(playbook, typed),
-        *_revision_without_update(playbook, typed, variables),
-        *_maintenance_of_named_node(typed, variables, groups),
-    ]
-    errors = [problem.message for problem in found if problem.is_plain_mistake or playbook in TASKS]
-    return errors, [problem.message for problem in found if problem.message not in errors]
+    errors = [*_unknown_names(typed, options, variables), *_maintenance_of_named_node(typed, variables, groups)]
+    playbook, *others = playbooks
+    if others:
+        return errors, []
+    unread = [*_settings_of_other_playbooks(playbook, typed), *_revision_without_update(playbook, typed, variables)]
+    return (errors, unread) if playbook in READ_ONLY_PLAYBOOKS else (errors + unread, [])
 
 
 def _is_off(value: object) -> bool:
@@ -81,10 +72,10 @@ def _is_off(value: object) -> bool:
 
 
 def _unknown_names(
-    typed: RawVariables, options: OptionSpecs, variables: t.Mapping[str, RawVariables], is_task: bool
-) -> t.Iterator[Problem]:
-    """Yield the names that nothing reads. Those that resemble a setting or an option have their own message too."""
-    for name, value in typed.items():
+    typed: RawVariables, options: OptionSpecs, variables: t.Mapping[str, RawVariables]
+) -> t.Iterator[str]:
+    """Yield an error for each name that nothing reads."""
+    for name in typed:
         is_known = name in options or name in _INVENTORY_VARIABLES or name.startswith(("ansible_", "_"))
         if is_known or any(_settings.is_referenced(name, scope) for scope in variables.values()):
             continue
@@ -92,33 +83,30 @@ def _unknown_names(
             command for words, command in _GUESSES.items() if re.fullmatch(rf"(p2p_|orchestrator_)?({words})", name)
         )
         if command := next(guessed, None):
-            yield Problem(f"{name} is not a setting. For that, run `{command}`.", not _is_off(value))
+            yield f"{name} is not a setting. For that, run `{command}`."
         elif _COMMIT_GUESS.match(name):
             command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision=<revision>"
-            yield Problem(
-                f"{name} is not a setting. To choose the code, run `{command}`.",
-                name.startswith(("p2p_", "orchestrator_")),
-            )
-        elif is_task or not (
-            _settings.find_misspelt([name], options) or _settings.ineffective_variables({name: value}, [f"{name}="])
-        ):
-            yield Problem(f"{name} is neither a setting of ringrift.p2p nor one of Ansible's, so it has no effect.")
+            yield f"{name} is not a setting. To choose the code, run `{command}`."
+        elif instead := _settings.ineffective_variables({name: True}, [f"{name}="]):
+            yield from instead
+        elif intended := _settings.find_misspelt([name], options).get(name):
+            yield f"Unknown setting {name}. Did you mean {intended}?"
+        else:
+            yield f"{name} is neither a setting of ringrift.p2p nor one of Ansible's. Correct or remove it."
 
 
-def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[Problem]:
+def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[str]:
     for name, playbooks in _READ_BY.items():
         if name in typed and playbook not in playbooks and not (_is_off(typed[name]) and str(typed[name]) != "0"):
-            yield Problem(f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
+            yield (f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
     fixed = _FIXED_BY_TASK.get(playbook)
     if fixed and fixed in typed and _is_off(typed[fixed]):
-        yield Problem(
-            f"{fixed}={typed[fixed]} contradicts {playbook}. For a repair only, run `{_catalogue.STABILIZE}`."
-        )
+        yield (f"{fixed}={typed[fixed]} contradicts {playbook}. For a repair only, run `{_catalogue.STABILIZE}`.")
 
 
 def _revision_without_update(
     playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]
-) -> t.Iterator[Problem]:
+) -> t.Iterator[str]:
     revision = typed.get("orchestrator_revision")
     if not revision or playbook == "update":
         return
@@ -128,15 +116,13 @@ def _revision_without_update(
         for scope in variables.values()
     )
     if not deploys or playbook in ("rollback", "uninstall"):
-        # A script may pass the revision always, and switch the update on or off.
-        is_deliberate = "orchestrator_update" in typed or playbook in READ_ONLY_PLAYBOOKS
         command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision={revision}"
-        yield Problem(f"orchestrator_revision has no effect without an update. Run `{command}`.", not is_deliberate)
+        yield (f"orchestrator_revision has no effect without an update. Run `{command}`.")
 
 
 def _maintenance_of_named_node(
     typed: RawVariables, variables: t.Mapping[str, RawVariables], groups: _limit.Groups
-) -> t.Iterator[Problem]:
+) -> t.Iterator[str]:
     value = str(typed.get("p2p_maintenance") or "")
     named: set[str] = set()
     for word in value.replace(",", " ").split():
@@ -146,9 +132,8 @@ def _maintenance_of_named_node(
         named.update(_limit.hosts_of(word, groups) if is_whole_value else (), filter(None, [match.name]))
         named.update(match.suggestions if is_whole_value else ())
     if named and not named.issuperset(variables):
-        yield Problem(
+        yield (
             f"p2p_maintenance is the reason for a maintenance, so p2p_maintenance={value} would apply to every node. "
             f'Add `p2p_maintenance: "<reason>"` to the node\'s entry in the hosts file, and run '
-            f"`{_catalogue.STABILIZE} -l {','.join(sorted(named))}`.",
-            is_plain_mistake=True,
+            f"`{_catalogue.STABILIZE} -l {','.join(sorted(named))}`."
         )

@@ -213,7 +213,6 @@ TOKEN = "0123456789abcdef0123456789abcdef"
     [
         ({"orchestrator_token": TOKEN, "orchestrator_cluster_token": "{{ orchestrator_token }}"}, False),
         ({"orchestrator_args": ["-v"], "their_unit": {"command": "{{ ['x'] + orchestrator_args }}"}}, False),
-        ({"orchestrator_token": TOKEN, "orchestrator_cluster_token": TOKEN}, True),
         ({"orchestrator_ports": [8770, 8772]}, True),
         ({"orchestrator_restarts": True}, True),
         # Written as 0123456.
@@ -227,7 +226,7 @@ def test_an_operators_own_variable_is_accepted(own, warned):
     If it may still be a mistake, there is a warning.
     """
     found = _settings.validate_host_variables(
-        _role_options.options("p2p"), _role_options.options("orchestrator"), {"a": own}, {}
+        _role_options.options("p2p"), _role_options.options("orchestrator"), {"a": own}, {}, has_own_playbook=True
     )
     assert found.errors == [] and bool(found.warnings) == warned
 
@@ -259,10 +258,7 @@ def test_choices_ignore_case():
     assert (found, faults) == ({"orchestrator_source": "git"}, [])
 
 
-@pytest.mark.parametrize(("given", "used"), ((5, 95), ("10", 90), (50, 50), (51, 51), (85, 85)))
-def test_a_small_disk_limit_means_free_space(given, used):
-    given = {"p2p_disk_limit_percent": given}
-    found, _faults = _settings.validate(_role_options.options("p2p"), given)
-    assert found == {"p2p_disk_limit_percent": used}
-    # Release 1.1.0 took every value for the used share.
-    assert bool(_settings.ambiguity_warnings(given, found)) == (str(used) != str(given["p2p_disk_limit_percent"]))
+@pytest.mark.parametrize("used", (5, 50, 70, 85))
+def test_the_disk_limit_is_the_used_percentage(used):
+    given = {"p2p_disk_limit_percent": used}
+    assert _settings.validate(_role_options.options("p2p"), given) == (given, [])

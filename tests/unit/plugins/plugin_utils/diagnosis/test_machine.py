@@ -125,9 +125,9 @@ def test_a_filling_disk_comes_with_its_largest_folders():
     assert finding["evidence"] == ["/: 78.0 % used (models over 9.0 GB, logs 2.0 GB)"]
 
 
-@pytest.mark.parametrize(("limit", "first_reported"), [(60, 60), (80, 70), (85, 70), (95, 95)])
-def test_a_disk_counts_from_70_percent_unless_the_limit_is_lower_or_raised(limit, first_reported):
-    assert min(used for used in range(101) if _machine.disk_cause(used, limit)) == first_reported
+@pytest.mark.parametrize("limit", [5, 60, 80, 85, 95])
+def test_a_disk_counts_from_its_limit(limit):
+    assert min(used for used in range(101) if _machine.disk_cause(used, limit)) == limit
 
 
 def test_a_restart_loop_is_reported_with_what_the_process_that_exited_has_logged():

@@ -102,30 +102,32 @@ def test_a_leader_in_the_variables_of_any_host_causes_one_warning(monkeypatch, w
     assert settings({"a": {}, "b": {"p2p_leader": "b"}})["p2p_leader"] == "" and len(warnings) == 1
 
 
-@pytest.mark.parametrize("name", ["p2p_protect", "p2p_notify", "orchestrator_hang_seconds"])
-def test_an_invalid_value_of_a_later_setting_is_an_error_only_if_it_was_typed_for_the_collection(
-    name, monkeypatch, warnings, tmp_path
-):
-    (tmp_path / "extra.yml").write_text(f"{name}: sometimes\n")
-    for text in (f"{name}=sometimes", f'{{"{name}": "sometimes"}}'):
-        with pytest.raises(AnsibleActionFail, match=name):
-            run_with(monkeypatch, "ringrift.p2p.stabilize", text)
-    run_with(monkeypatch, "site.yml", f"{name}=sometimes")
-    run_with(monkeypatch, "ringrift.p2p.stabilize", f"@{tmp_path}/extra.yml")
-    run_with(monkeypatch, "ringrift.p2p.stabilize", **{name: "sometimes"})
-    assert [warning.partition(":")[0] for warning in warnings] == [f"Ignoring the variable {name}"] * 3
+@pytest.mark.parametrize("playbook", ["ringrift.p2p.stabilize", "site.yml"])
+@pytest.mark.parametrize("name", ["p2p_soak", "p2p_notify", "orchestrator_hang_seconds", "orchestrator_remote_healers"])
+def test_an_invalid_value_is_an_error_anywhere(playbook, name, monkeypatch):
+    with pytest.raises(AnsibleActionFail, match=name):
+        run_with(monkeypatch, playbook, **{name: "sometimes"})
 
 
-def test_a_typo_of_a_later_setting_is_an_error_only_if_it_was_typed_for_the_collection(monkeypatch, warnings):
-    with pytest.raises(AnsibleActionFail, match="Did you mean p2p_leader"):
-        run_with(monkeypatch, "ringrift.p2p.stabilize", "p2p_leadr=b")
-    run_with(monkeypatch, "site.yml", "p2p_leadr=b")
-    run_with(monkeypatch, "ringrift.p2p.stabilize", p2p_leadr="b")
-    assert warnings == ["Ignoring unknown setting p2p_leadr. Did you mean p2p_leader? (set for a)"] * 2
+@pytest.mark.parametrize("playbook", ["stabilize", "diagnose", "rollback", "pause", "update"])
+@pytest.mark.parametrize("name", ["p2p_preferred_leader", "p2p_leadr", "dry_run", "ticket"])
+def test_a_playbook_of_the_collection_refuses_an_unknown_typed_name_once(playbook, name, monkeypatch, warnings):
+    with pytest.raises(AnsibleActionFail) as caught:
+        run_with(monkeypatch, f"ringrift.p2p.{playbook}", f"{name}=b")
+    assert [name in line for line in str(caught.value).splitlines()[1:]] == [True]
+    assert not warnings
 
 
-def test_a_later_setting_takes_a_valid_value_from_anywhere(monkeypatch, warnings):
-    assert run_with(monkeypatch, "site.yml", p2p_protect="yes")["p2p_protect"] is True and not warnings
+def test_an_own_playbook_keeps_its_own_variables(monkeypatch):
+    assert run_with(monkeypatch, "site.yml", "ticket=17 p2p_preferred_leader=b", p2p_windows="many")["p2p_leader"] == ""
+
+
+@pytest.mark.parametrize("value", ["v3", "main", 1.10, "{{ release }}"])
+def test_a_typo_of_one_host_is_refused_although_another_host_has_the_setting(value, monkeypatch):
+    monkeypatch.setattr(context, "CLIARGS", {"args": ["ringrift.p2p.stabilize"]})
+    hosts = {"a": {"orchestrator_revision": "v2"}, "b": {"orchestrator_revison": value}}
+    with pytest.raises(AnsibleActionFail, match=r"Did you mean orchestrator_revision\? \(set for b\)"):
+        settings(hosts, **hosts["a"])
 
 
 @pytest.mark.parametrize(
@@ -137,6 +139,6 @@ def test_a_later_setting_takes_a_valid_value_from_anywhere(monkeypatch, warnings
         ("orchestrator_restrat", False, "orchestrator_restart"),
     ],
 )
-def test_a_typo_of_an_established_setting_is_an_error_anywhere(name, value, intended, monkeypatch):
+def test_a_typo_that_would_change_a_setting_is_an_error_anywhere(name, value, intended, monkeypatch):
     with pytest.raises(AnsibleActionFail, match=f"Did you mean {intended}"):
         run_with(monkeypatch, "site.yml", **{name: value})

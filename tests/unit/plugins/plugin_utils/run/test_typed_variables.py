@@ -23,7 +23,7 @@ GROUPS = {
 
 def outcome(playbook, typed, stored=(), nodes=tuple(NODES)):
     variables = dict.fromkeys(nodes, {**dict(stored), **typed})
-    errors, warnings = _typed_variables.problems(playbook, typed, OPTIONS, variables, GROUPS)
+    errors, warnings = _typed_variables.problems(playbook.split(), typed, OPTIONS, variables, GROUPS)
     return ("error", errors[0]) if errors else ("warning", warnings[0]) if warnings else ("accepted", "")
 
 
@@ -34,22 +34,28 @@ def outcome(playbook, typed, stored=(), nodes=tuple(NODES)):
         ("rollback", {"orchestrator_revision": "7eddfab"}, "error", "p2p.update"),
         ("restart", {"orchestrator_revision": "main"}, "error", "p2p.update"),
         ("diagnose", {"orchestrator_revision": "main"}, "warning", "p2p.update"),
-        ("stabilize", {"orchestrator_revision": "main", "orchestrator_update": "false"}, "warning", "no effect"),
+        ("stabilize", {"orchestrator_revision": "main", "orchestrator_update": "false"}, "error", "no effect"),
         ("stabilize", {"orchestrator_revision": "main", "orchestrator_update": "yes"}, "accepted", ""),
         ("stabilize", {"orchestrator_revision": "main", "orchestrator_source": "git"}, "accepted", ""),
         ("update", {"orchestrator_revision": "main", "ansible_user": "x", "p2p_hosts_file": "y"}, "accepted", ""),
         ("stabilize", {"p2p_update": "true"}, "error", "p2p.update`"),
         ("stabilize", {"upgrade": "yes"}, "error", "p2p.update`"),
-        ("stabilize", {"p2p_update": "false"}, "warning", "p2p.update`"),
+        ("stabilize", {"p2p_update": "false"}, "error", "p2p.update`"),
         ("stabilize", {"p2p_restart": "true"}, "error", "p2p.restart -l <node>"),
         ("stabilize", {"p2p_rollback": "true"}, "error", "p2p.rollback"),
         ("stabilize", {"p2p_commit": "7eddfab"}, "error", "orchestrator_revision=<revision>"),
-        ("stabilize", {"ticket": "17"}, "warning", "ticket is neither"),
+        ("stabilize", {"p2p_preferred_leader": "a"}, "error", "stabilize -e p2p_leader=<node>`"),
+        ("stabilize", {"p2p_windw": "5"}, "error", "Did you mean p2p_window?"),
+        ("stabilize", {"ticket": "17"}, "error", "ticket is neither"),
+        ("status", {"ticket": "17"}, "error", "ticket is neither"),
+        ("diagnose", {"dry_run": "false"}, "error", "Use --check --diff"),
+        ("diagnose stabilize", {"ticket": "17"}, "error", "ticket is neither"),
+        ("rollback stabilize", {"p2p_run": "0"}, "accepted", ""),
         ("update", {"ticket": "17"}, "error", "ticket is neither"),
         ("update", {"branch": "dev"}, "error", "orchestrator_revision=<revision>"),
         ("update", {"orchestrator_update": "false"}, "error", "contradicts update"),
         ("update", {"p2p_run": "0"}, "error", "belongs to the playbook rollback"),
-        ("stabilize", {"p2p_survivors": "a"}, "warning", "belongs to the playbook recover"),
+        ("stabilize", {"p2p_survivors": "a"}, "error", "belongs to the playbook recover"),
         ("uninstall", {"p2p_leader": "a"}, "error", "no effect on uninstall"),
         ("stabilize", {"p2p_maintenance": "lambda-gh200-2"}, "error", "stabilize -l lambda-gh200-2`"),
         ("diagnose", {"p2p_maintenance": "lambda-gh200-02"}, "error", "stabilize -l lambda-gh200-2`"),
@@ -82,8 +88,8 @@ def test_a_maintenance_may_name_the_node_to_which_the_run_is_limited():
         ("~lambda.*[25],p2p[0],@nodes.retry,mac-studio", 0, 0),
         ("p2p:!lambda-gh200-02", 1, 1),
         ("hetzner-cpu1,lamda", 1, 1),
-        ("hetzner-cpu1,webservers", 0, 1),
-        ("hetzner-cpu1,lambda-gh200-9", 0, 1),
+        ("hetzner-cpu1,webservers", 1, 1),
+        ("hetzner-cpu1,lambda-gh200-9", 1, 1),
         ("hetzner-cpu1,vast,runpod", 0, 2),
     ],
 )
