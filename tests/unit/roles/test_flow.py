@@ -472,7 +472,8 @@ def test_every_run_writes_a_report(tmp_path, given, message):
     drifted(nodes, 6)
     nodes.says("restart_lease", {"held": True, "run_id": "r"})
     playbook = str(fake_nodes.ROOT / "playbooks" / "stabilize.yml")
-    done = nodes.run("playbook", playbook, "-e", json.dumps({"p2p_timeout": 1, **given}))
+    (tmp_path / "broken.json").write_text(json.dumps({"p2p_timeout": 1, **given}))
+    done = nodes.run("playbook", playbook, "-e", f"@{tmp_path}/broken.json")
     assert done["status"] != 0
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert any(message in line for line in report["stopped"]), (report["stopped"], done["output"])

@@ -47,6 +47,8 @@ def test_every_playbook_prints_the_whole_reason(play, playbook):
         (["restart"], "restart needs -l with the nodes to restart: `ansible-playbook playbooks/restart.yml -l <node>`"),
         (["stabilize", "-e", "p2p_update=true"], "run `ansible-playbook playbooks/update.yml`"),
         (["update", "-e", "ticket=17"], "ticket is neither a setting"),
+        (["stabilize", "-e", "p2p_preferred_leader=hetzner-0"], "playbooks/stabilize.yml -e p2p_leader=<node>`"),
+        (["fetch_hosts_file", "-l", "hetzner-0", "-e", "ticket=17"], "ticket is neither a setting"),
         (["update", "--tags", "seeds"], "Tags only select repairs"),
         (["stabilize", "-l", "p2p:!hetzner-00"], "Did you mean hetzner-0?"),
         (["update", "-l", "vast"], "vast-1 is not in the cluster"),
