@@ -290,6 +290,11 @@ def descriptor_target(pid: int, descriptor: int, procfs: str = "/proc") -> str |
     return _read_link(f"{procfs}/{pid}/fd/{descriptor}")
 
 
+def reopen(pid: int, descriptor: int, flags: int, procfs: str = "/proc") -> int | None:
+    """Open the file behind a descriptor of a process, even a deleted one. Return None if it is closed or hidden."""
+    return _read_as_owner(lambda path: os.open(path, flags), f"{procfs}/{pid}/fd/{descriptor}")
+
+
 def process(pid: int, procfs: str = "/proc") -> Process | None:
     """Return a consistent snapshot of a process. It is read again if the process changes during the read.
 

@@ -121,8 +121,8 @@ def read(pid: int, proc_root: str = "/proc") -> list[tuple[float, str]]:
     """Return the recent lines about work in the orchestrator's own log and its rotated copies, oldest first."""
     since = time.time() - MAX_AGE
     lines: list[str] = []
-    for path, flags in _log_files(pid, proc_root):
-        older = _marked_lines(path, flags, since)
+    for descriptor in _open_logs(pid, proc_root):
+        older = _marked_lines(descriptor, since)
         if older is None:
             break
         lines = older + lines
@@ -131,24 +131,23 @@ def read(pid: int, proc_root: str = "/proc") -> list[tuple[float, str]]:
     return [(logged_at, line) for logged_at, line in timed if logged_at >= since]
 
 
-def _log_files(pid: int, proc_root: str) -> t.Iterator[tuple[str, int]]:
-    """Yield the paths at which the log and its older parts would be, newest first, with the flags to open them."""
-    folder, numbers = f"{proc_root}/{pid}/fd", []
+def _open_logs(pid: int, proc_root: str) -> t.Iterator[int]:
+    """Open the log and then its older parts, newest first, until one is missing. The caller closes them."""
+    flags = os.O_RDONLY | os.O_NONBLOCK
     with contextlib.suppress(OSError):
-        numbers = os.listdir(folder)
-    for number in numbers:
-        log = procfs.descriptor_target(pid, int(number), proc_root) or ""
-        if _OWN_LOG.fullmatch(log):
-            # The descriptor also leads to a log that has been deleted.
-            yield f"{folder}/{number}", 0
-            yield from ((f"{log}.{copy}", os.O_NOFOLLOW) for copy in range(1, ROTATED_LOGS + 1))
-            return
+        for number in map(int, os.listdir(f"{proc_root}/{pid}/fd")):
+            log = procfs.descriptor_target(pid, number, proc_root) or ""
+            descriptor = procfs.reopen(pid, number, flags, proc_root) if _OWN_LOG.fullmatch(log) else None
+            if descriptor is not None:
+                yield descriptor
+                yield from (os.open(f"{log}.{copy}", flags | os.O_NOFOLLOW) for copy in range(1, ROTATED_LOGS + 1))
+                return
 
 
-def _marked_lines(path: str, flags: int, since: float) -> list[str] | None:
+def _marked_lines(descriptor: int, since: float) -> list[str] | None:
     """Return the lines with one of the markers, or None if this is no file that has been written since then."""
     try:
-        with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | flags), "rb") as log:
+        with open(descriptor, "rb") as log:
             status = os.fstat(log.fileno())
             if not stat.S_ISREG(status.st_mode) or status.st_mtime < since:
                 return None

@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
+import tempfile
 import time
 
 import pytest
@@ -168,6 +170,22 @@ def test_a_failure_belongs_to_the_training_that_was_claimed_last():
     failure = "Training failed: hex8_2p/v2: returncode=1, output="
     lines = enumerate([TRAINING, TRAINS, failure, TRAINING, TRAINS, GAUNTLET, failure])
     assert [item["has_failed"] for item in work_log.parse(lines).trainings] == [True, False]
+
+
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="needs root and setpriv")
+def test_root_in_a_container_reads_the_log_of_another_user():
+    """Without CAP_SYS_PTRACE, root may not follow the descriptors of that user's process."""
+    with tempfile.TemporaryDirectory() as folder, open(f"{folder}/p2p_orchestrator.log", "w") as log:
+        print(time.strftime("%Y-%m-%d %H:%M:%S"), TRAINING, file=log, flush=True)
+        owner = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+        with subprocess.Popen(
+            [*owner, "sh", "-c", "echo; read line"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log
+        ) as process:
+            process.stdout.readline()
+            program = f"import {work_log.__name__} as log; print(len(log.read({process.pid})))"
+            reader = ["setpriv", "--bounding-set=-sys_ptrace", sys.executable, "-c", program]
+            environment = {**os.environ, "PYTHONPATH": work_log.__file__.partition("/ansible_collections/")[0]}
+            assert subprocess.check_output(reader, env=environment, text=True) == "1\n"
 
 
 def test_an_abandonment_is_still_found_after_a_restart(orchestrator):
