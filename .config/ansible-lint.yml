@@ -21,5 +21,3 @@ exclude_paths:
   - plugins/plugin_utils/**/*.py
   - tests/**/*.py
   - tools/**/*.py
-  # Users' playbooks for the first release, which must stay as they were.
-  - tests/fixtures/released/c23ed4a/

@@ -24,11 +24,6 @@ notes:
   - When to use it. Never directly; the playbooks call it.
   - What it may destroy. The same as M(ringrift.p2p.rival_managers), M(ringrift.p2p.orchestrator_release),
     M(ringrift.p2p.orchestrator_checkout), M(ringrift.p2p.node_config) and M(ringrift.p2p.stale_locks), which it runs.
-options:
-  only_files:
-    description: Whether to skip watchdogs and Tailscale, because no later step would resume the watchdogs.
-    type: bool
-    default: false
 """
 
 EXAMPLES = r"""
@@ -40,8 +35,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 returned:
-  description: The result of each step, under the name of the variable that later tasks read, such as
-    C(orchestrator_configured). If a step failed, C(p2p_failed) has its result.
+  description: The node's outcome, which later steps of the run read.
   type: dict
   returned: always
 """

@@ -40,8 +40,7 @@ restarts:
   elements: dict
   returned: always
 returned:
-  description: The result of each step, under the name of its variable for your own tasks, such as C(p2p_restarted).
-    If a step failed, C(p2p_failed) has its result.
+  description: The node's outcome, which later steps of the run read.
   type: dict
   returned: always
 """

@@ -29,7 +29,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 returned:
-  description: The node's outcome, and the result of each step under the name of the variable that later tasks read.
+  description: The node's outcome, which later steps of the run read.
   type: dict
   returned: always
 """

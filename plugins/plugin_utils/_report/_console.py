@@ -43,8 +43,6 @@ StageName = t.Literal[
     "Prepare", "Roll back", "Plan", "Verify", "Finish the task", "Report", "Wait for jobs",
     "Restart the Mac", "Fetch missing models", "Pause or resume the runs",
     "Pack the files of a run for support", "Show the status", "Schedule the check", "Fetch the hosts file",
-    # Users' copies of the playbooks of earlier releases have these names.
-    "Observe and judge", "Start while listening", "Watch who leads", "Judge", "Begin anew",
 ]  # fmt: skip
 STAGES: dict[StageName, Stage] = {
     "Check the inventory": Stage("checking the inventory", ""),
@@ -72,15 +70,6 @@ STAGES: dict[StageName, Stage] = {
     "Schedule the check": Stage("scheduling", ""),
     "Fetch the hosts file": Stage("fetching", ""),
 }
-STAGES.update(
-    {
-        "Observe and judge": STAGES["Observe and diagnose"],
-        "Start while listening": STAGES["Start workers during the heartbeat wait"],
-        "Watch who leads": STAGES["Identify the leader"],
-        "Judge": STAGES["Diagnose"],
-        "Begin anew": STAGES["Reset the previous results"],
-    }
-)
 # Stages of playbooks that write no report. Their last task shows the result.
 STAGES_WITHOUT_REPORT: tuple[StageName, ...] = (
     "Pause or resume the runs",

@@ -5,14 +5,12 @@
 # For playbooks that run all steps twice. The report of the second run must not contain the results of the first.
 - name: Reset the registered results
   ansible.builtin.set_fact:
-    p2p_answering: {}
     __p2p_awaited: {}
     __p2p_controller_setup: {}
     p2p_end: {}
     p2p_evidence_kept: {}
     p2p_firewall_kept: {}
     __p2p_followed: {}
-    p2p_gone_forward: {}
     __p2p_heartbeats: {}
     p2p_hosts_edited: {}
     __p2p_hosts_file_restored: {}
@@ -37,11 +35,7 @@
     __p2p_repair: {}
     p2p_report_written: {}
     __p2p_restart: {}
-    p2p_restarted: {}
-    p2p_rivals_disabled: {}
-    p2p_rivals_paused: {}
     p2p_rivals_put_back: {}
-    p2p_rolled_back: {}
     p2p_unheard: {}
     __p2p_voters_hosts_file: {}
     p2p_waited: {}
@@ -52,8 +46,3 @@
   ansible.builtin.set_fact:
     p2p_stopped: {}
   when: p2p_stopped is defined
-
-- name: Reset the results of the role orchestrator
-  ansible.builtin.include_role:
-    name: ringrift.p2p.orchestrator
-    tasks_from: forget

@@ -9,9 +9,7 @@
   ignore_errors: true  # the report has the reason, and the run continues with the other nodes
   register: __p2p_repair
 
-- name: Set a variable for the result of each step
+- name: Keep the node's outcome
   ansible.builtin.set_fact:
-    "{{ item.key }}": "{{ item.value }}"
-  loop: "{{ __p2p_repair.returned | default({'p2p_failed': {'result': __p2p_repair}}) | dict2items }}"
-  loop_control:
-    label: "{{ item.key }}"
+    __p2p_outcome: "{{ __p2p_repair.returned }}"
+  when: __p2p_repair.returned | default({}) | length > 0

@@ -9,9 +9,7 @@
   ignore_errors: true  # the report has the reason, and the other nodes must be reverted anyway
   register: __p2p_reverted
 
-- name: Set a variable for the result of each step
+- name: Keep the node's outcome
   ansible.builtin.set_fact:
-    "{{ item.key }}": "{{ item.value }}"
-  loop: "{{ __p2p_reverted.returned | default({}) | dict2items }}"
-  loop_control:
-    label: "{{ item.key }}"
+    __p2p_outcome: "{{ __p2p_reverted.returned }}"
+  when: __p2p_reverted.returned | default({}) | length > 0

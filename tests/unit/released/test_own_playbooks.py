@@ -1,38 +1,23 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Playbooks, variables and jobs that operators wrote for earlier releases keep working.
-
-With RELEASE=30be9b4 or RELEASE=4a573d14 in the environment, the tests run against that release instead, which shows the
-expected results.
-"""
+"""Playbooks that import ours or apply the roles keep their own variables and tags."""
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
-from ansible_collections.ringrift.p2p.tests.unit.roles.test_flow import with_outdated_node
+from ansible_collections.ringrift.p2p.tests.unit.roles import test_flow
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 pytestmark = pytest.mark.slow
 
-RELEASE = os.environ.get("RELEASE")
 PLAYBOOKS = source.HERE / "own"
-only_today = pytest.mark.skipif(bool(RELEASE), reason="earlier releases did not do this")
-
-
-@pytest.fixture(scope="module", autouse=True)
-def collection(tmp_path_factory):
-    with pytest.MonkeyPatch.context() as patch, contextlib.ExitStack() as stack:
-        patch.setenv("RECORDED_MODULES", str(tmp_path_factory.mktemp("built")))
-        if RELEASE:
-            patch.setattr(fake_nodes, "ROOT", stack.enter_context(source.tree(RELEASE)))
-        yield
+modules_built_once = test_flow.modules_built_once
 
 
 def run(nodes, *words, place=None):
@@ -41,7 +26,7 @@ def run(nodes, *words, place=None):
 
 
 def assert_warned(output, name):
-    assert RELEASE or f"[WARNING]: {name} is not a setting of ringrift.p2p" in output, output
+    assert f"[WARNING]: {name} is not a setting of ringrift.p2p" in output, output
 
 
 def test_an_own_playbook_may_have_a_switch_named_dry_run(tmp_path):
@@ -57,18 +42,12 @@ def test_an_own_playbook_may_choose_its_hosts_with_a_variable(tmp_path):
     assert_warned(output, "p2p_hosts")
 
 
-@only_today
 @pytest.mark.parametrize("playbook", ["ringrift.p2p.stabilize", source.ROOT / "playbooks" / "rollback.yml"])
 def test_dry_run_is_rejected_where_our_own_playbook_would_change_something(tmp_path, playbook):
     nodes = fake_nodes.Nodes(tmp_path, 3)
     status, output = run(nodes, playbook, "-e", "dry_run=true")
     assert status == 2 and "Use --check --diff instead" in output, output
     assert nodes.remote() == []
-
-
-def test_the_stage_wanted_succeeds_while_a_node_is_off(tmp_path):
-    status, output = run(fake_nodes.Nodes(tmp_path, 6, dead=(5,)), PLAYBOOKS / "wanted.yml")
-    assert status == 0 and "-5 has a desired state: False" in output, output
 
 
 def test_a_job_in_an_empty_folder_finds_the_latest_report_there(tmp_path):
@@ -88,7 +67,7 @@ def test_a_job_in_an_empty_folder_finds_the_latest_report_there(tmp_path):
         run_ids.add(json.loads((job / "reports" / "latest" / "report.json").read_text())["run"]["id"])
     assert len(run_ids) == 2
     # The history stays in one place, so that a rollback from another folder finds it.
-    assert RELEASE or run_ids <= set(os.listdir(nodes.folder / "reports"))
+    assert run_ids <= set(os.listdir(nodes.folder / "reports"))
 
 
 LAMBDA = 3
@@ -97,7 +76,7 @@ LAMBDA = 3
 @pytest.fixture
 def outdated(tmp_path):
     """Return five nodes, of which the Lambda node runs with old settings and needs a restart."""
-    return with_outdated_node(tmp_path, LAMBDA)
+    return test_flow.with_outdated_node(tmp_path, LAMBDA)
 
 
 def restarts(nodes):
@@ -111,7 +90,7 @@ def set_own_variables(nodes, **variables):
 def test_own_tags_run_only_the_own_tasks(outdated):
     status, output = run(outdated, PLAYBOOKS / "site.yml", "--tags", "restart")
     assert status == 0 and "the log shipper was restarted" in output and outdated.remote() == [], output
-    assert RELEASE or output.count("To choose repairs, add -e p2p_use_tags=true") == 1, output
+    assert output.count("To choose repairs, add -e p2p_use_tags=true") == 1, output
 
 
 def test_a_role_with_an_own_tag_makes_every_repair(outdated):
@@ -120,7 +99,6 @@ def test_a_role_with_an_own_tag_makes_every_repair(outdated):
     assert "stabilize --tags" not in output and "lambda-3 --tags" not in output, output
 
 
-@only_today
 @pytest.mark.parametrize(
     "playbook, options, expected",
     [
@@ -137,27 +115,23 @@ def test_a_setting_decides_whether_tags_choose_repairs(outdated, playbook, optio
     assert "p2p_use_tags" not in output.replace(options.partition(" -e ")[2] + " -i ", ""), output
 
 
-@only_today
 def test_a_providers_role_changes_nothing_that_the_playbook_has_written(tmp_path):
     nodes = fake_nodes.Nodes(tmp_path, 5)
     status, output = run(nodes, PLAYBOOKS / "tagged_role.yml")
     assert status == 0 and "CONFIG_DRIFT" not in output and " changed=0 " in output, output
 
 
-@only_today
 def test_skipping_the_tag_restart_still_restarts_nothing(outdated):
     status, output = run(outdated, PLAYBOOKS / "site.yml", "--skip-tags", "restart", "--check")
     assert status == 0 and "RESTART_PENDING" in output and not restarts(outdated), output
     assert "If the tags are only for your own tasks, add -e p2p_use_tags=false" in output, output
 
 
-@only_today
 def test_tags_choose_no_repairs_beside_a_second_playbook(outdated):
     status, output = run(outdated, "ringrift.p2p.stabilize", PLAYBOOKS / "site.yml", "--tags", "restart")
     assert status == 0 and outdated.remote() == [], output
 
 
-@only_today
 def test_a_stored_setting_never_widens_the_choice_on_the_command_line(outdated):
     set_own_variables(outdated, p2p_use_tags=False)
     status, output = run(outdated, "ringrift.p2p.stabilize", "--tags", "seeds", "--check")
@@ -169,4 +143,4 @@ def test_an_own_variable_does_not_move_the_leader(outdated):
     status, output = run(outdated, "ringrift.p2p.stabilize", "--check")
     report = json.loads((outdated.folder / "reports" / "latest" / "report.json").read_text())
     assert status == 0 and not report["run"].get("leader") and restarts(outdated), output
-    assert RELEASE or "run `ansible-playbook ringrift.p2p.stabilize -e p2p_leader=nebius-2`" in output, output
+    assert "run `ansible-playbook ringrift.p2p.stabilize -e p2p_leader=nebius-2`" in output, output

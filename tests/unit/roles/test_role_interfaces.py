@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from pathlib import Path
 
@@ -61,9 +62,7 @@ def test_a_providers_role_only_has_other_defaults(role):
     )
     (task,) = load(role, "tasks/main.yml")
     assert task["ansible.builtin.import_role"] == {"name": "ringrift.p2p.orchestrator"}
-    # The other files are steps of the first release.
-    others = {path.stem for path in (ROLES / role / "tasks").iterdir()} - {"main"}
-    assert others == {"configure", "install", "wanted"}
+    assert os.listdir(ROLES / role / "tasks") == ["main.yml"]
 
 
 @pytest.mark.parametrize("role", ("orchestrator", "p2p"))

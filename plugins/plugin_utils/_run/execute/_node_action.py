@@ -16,11 +16,10 @@ from ansible.utils.display import Display
 
 from ..._base import _changes, _text
 from ..._base._module_action import ActionResult, Arguments, Variables
-from ..._base._outcome import OUTCOME_VARIABLE, NodeOutcome, OutcomeStatus, StepName
+from ..._base._outcome import NodeOutcome, OutcomeStatus, StepName
 from ..._base._task_results import RestartResult, TaskResult
 from ..._report import _job_text
 from .._state import RunState
-from . import _compat
 from ._node_steps import ModuleCaller, NodeSteps
 
 display = Display()
@@ -111,7 +110,7 @@ def combined_result(steps: NodeSteps, earlier: NodeOutcome) -> ActionResult:
         "changed": any(result.get("changed") for result in results),
         "diff": [change for diff in diffs for change in (diff if isinstance(diff, list) else [diff])],
         "restarts": [result for name, result in steps.log if name == "restarted"],
-        "returned": {**_compat.node_variables(earlier, outcome, steps.log), OUTCOME_VARIABLE: outcome.to_variable()},
+        "returned": outcome.to_variable(),
     }
     if outcome.failure and outcome.failure is not earlier.failure:
         combined["unreachable" if outcome.failure.get("unreachable") else "failed"] = True

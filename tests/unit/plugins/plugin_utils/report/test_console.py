@@ -25,7 +25,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import rep
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 RESTART = _console.STAGES["Restart"]
-OBSERVE = _console.STAGES["Observe and judge"]
+OBSERVE = _console.STAGES["Observe and diagnose"]
 
 
 def back(*parts, **more):

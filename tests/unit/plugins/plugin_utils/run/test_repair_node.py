@@ -35,7 +35,7 @@ def test_all_needed_steps_run_in_order():
     ]
     assert [node.given[place]["bundle"] for place in (3, 4)] == ["/built", "/own"]
     assert "reference" not in node.given[5] and node.given[6]["files"] == [{"path": "/a"}, {"path": "/secret"}]
-    assert len(node.result["returned"]["orchestrator_installed"]["results"]) == 2 and not outcome.failure
+    assert not outcome.failure
 
 
 def test_a_node_without_new_files_only_gets_the_other_steps():
@@ -61,8 +61,6 @@ def test_the_remaining_steps_are_skipped_after_a_failure():
     node = acts.Node({"orchestrator_release": {"failed": True, "msg": "no space"}})
     outcome = node.repair(installs=[{"root": "/a", "release": "1", "bundle": "/own"}], stale_locks=LOCKS)
     assert node.calls == ["orchestrator_release"] and outcome.failure["msg"] == "no space"
-    # This is the format of a task with a loop.
-    assert node.result["returned"]["orchestrator_installed"]["results"][0]["failed"]
 
 
 @pytest.mark.parametrize(

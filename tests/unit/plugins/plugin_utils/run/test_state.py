@@ -22,7 +22,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import
 ROOT = pathlib.Path(__file__).resolve().parents[5]
 TASKS = "".join(path.read_text("utf-8") for path in ROOT.glob("roles/*/tasks/*.yml"))
 REGISTERED = {*re.findall(r"register: (\w+)", TASKS), "p2p_stopped", OUTCOME_VARIABLE}
-STATE, COMPAT = "plugin_utils/_run/_state.py", "plugin_utils/_run/execute/_compat.py"
+STATE = "plugin_utils/_run/_state.py"
 
 
 @functools.cache
@@ -38,7 +38,7 @@ def variables_in(path):
 
 
 def files_with(words):
-    """Return the controller's files that have one of these words. Released filters read what playbooks pass them."""
+    """Return the controller's files that have one of these words."""
     paths = [path for folder in ("action", "plugin_utils") for path in (ROOT / "plugins" / folder).rglob("*.py")]
     names = [str(path.relative_to(ROOT / "plugins")) for path in paths if "_released" not in path.parts]
     return {name for name in names if words_in(name) & words}
@@ -50,12 +50,6 @@ def test_only_the_state_reads_task_results():
     assert files_with({"p2p_pauses"}) == {STATE, "plugin_utils/_base/_settings.py"}
     # The other file reads the operator's settings.
     assert files_with({"raw_get", "variables_of"}) == {STATE, "plugin_utils/_run/inputs/_task_context.py"}
-
-
-def test_nothing_reads_the_released_variables():
-    # One of them has the name of a module.
-    released = variables_in(COMPAT) - {"orchestrator_bundle"}
-    assert {"p2p_failed", "p2p_restarted"} < released and files_with(released) == {COMPAT}
 
 
 def test_the_state_only_reads_what_a_task_registers_or_a_playbook_sets():

@@ -1,1 +1,0 @@
-../../lambda/tasks/wanted.yml

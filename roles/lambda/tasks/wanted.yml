@@ -1,9 +1,0 @@
-# Copyright (c) 2026, RingRift P2P contributors
-# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
----
-# Deprecated: this was a separate step in the first release.
-- name: Run the same step of the role orchestrator
-  ansible.builtin.import_role:
-    name: ringrift.p2p.orchestrator
-    tasks_from: wanted

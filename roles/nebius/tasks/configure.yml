@@ -1,1 +1,0 @@
-../../lambda/tasks/configure.yml
