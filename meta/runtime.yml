@@ -11,7 +11,6 @@ action_groups:
     - node_info
     - orchestrator_alive
     - orchestrator_busy
-    - orchestrator_processes
     - orchestrator_service
     - stale_locks
 plugin_routing:

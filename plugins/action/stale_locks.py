@@ -12,5 +12,4 @@ class ActionModule(DirectAction):
     """Runs the module's code, and returns only what the module documents."""
 
     ENTRY_POINT = "_service.locks_request"
-    # Only the module has the deprecated option, so a task that sets it runs the module.
-    OPTIONS = {name: option for name, option in stale_locks.ARGUMENTS.items() if name != "process_pattern"}
+    OPTIONS = stale_locks.ARGUMENTS

@@ -35,13 +35,6 @@ options:
     type: list
     elements: str
     required: true
-  placement:
-    description:
-      - V(first) puts the seeds before the other entries. V(exclusive) removes all other entries.
-      - Deprecated. Other entries after the seeds do no harm.
-    type: str
-    choices: [first, exclusive]
-    default: first
   backup:
     description: Whether to keep a copy of the old file beside the new one, with the time in its name.
     type: bool
@@ -137,7 +130,7 @@ def edit(module: AnsibleModule, path: str, source: bytes) -> tuple[seed_edit.Edi
     """The edited source and the result for each literal. Fails if nothing can be edited."""
     params = module.params
     try:
-        edited = seed_edit.edit(source, params["seeds"], params["variable"], params["placement"] == "exclusive")
+        edited = seed_edit.edit(source, params["seeds"], params["variable"])
     except SeedLiteralsError as exc:
         module.fail_json(msg=f"{path}: {exc}. Nothing was written; put the seeds on the command line (--peers) instead")
 
@@ -163,7 +156,6 @@ def main() -> None:
             "path": {"type": "path", "required": True},
             "variable": {"type": "str", "default": "BOOTSTRAP_SEEDS"},
             "seeds": {"type": "list", "elements": "str", "required": True},
-            "placement": {"type": "str", "choices": ["first", "exclusive"], "default": "first"},
             "backup": {"type": "bool", "default": True},
         },
         supports_check_mode=True,

@@ -112,10 +112,6 @@ options:
     description: The port of endpoints without one.
     type: int
     default: 8770
-  token_file:
-    description: Deprecated and without effect. Nodes report their state without a token.
-    type: path
-    default: /etc/ringrift/cluster-token
 seealso:
   - module: ringrift.p2p.orchestrator_service
   - module: ringrift.p2p.node_info
@@ -240,7 +236,6 @@ ARGUMENTS = {
     "earlier_rounds": {"type": "list", "elements": "dict", "default": []},
     "request_timeout": {"type": "float", "default": 4},
     "port": {"type": "int", "default": 8770},
-    "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
 }
 
 

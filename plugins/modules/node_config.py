@@ -142,7 +142,7 @@ options:
           - Lines to keep between markers near the top of the script. They run where the script used to start an
             orchestrator, or else first. They must be safe to run twice.
           - If the script doesn't exist, it is created.
-          - Using this without O(files[].on_start) is deprecated.
+          - It needs O(files[].on_start).
         type: str
       at_end:
         description: Lines to keep between markers at the end of the file. Use it for settings where the last value
@@ -160,12 +160,6 @@ options:
         type: list
         elements: str
         default: []
-      disable_as:
-        description: Whether O(files[].disable_lines) become comments, or shell commands that do nothing. Deprecated;
-          use O(files[].on_start) for scripts.
-        type: str
-        choices: [comment, command]
-        default: comment
       seeds:
         description:
           - Bootstrap seeds as C(host:port). The file is Python source. Its lists C(BOOTSTRAP_SEEDS) are edited to begin
@@ -433,7 +427,6 @@ FILE_OPTIONS = {
     "at_end": {"type": "str"},
     "without": {"type": "list", "elements": "str", "default": []},
     "disable_lines": {"type": "list", "elements": "str", "default": []},
-    "disable_as": {"type": "str", "choices": ["comment", "command"], "default": "comment"},
     "seeds": {"type": "list", "elements": "str", "default": []},
     "mode": {"type": "str"},
     "owner": {"type": "str"},

@@ -51,9 +51,6 @@ options:
     description: The interpreter that runs the orchestrator.
     type: path
     required: true
-  pythonpath:
-    description: Deprecated. It has no effect.
-    type: str
   requirements:
     description:
       - Requirements files of the revision, in pip's format, relative to O(path). Missing files are ignored.
@@ -111,7 +108,6 @@ ARGUMENTS = {
     "revision": {"type": "str", "required": True},
     "reference": {"type": "str"},
     "interpreter": {"type": "path", "required": True},
-    "pythonpath": {"type": "str"},
     "requirements": {"type": "list", "elements": "str", "default": []},
     "import_folders": {"type": "list", "elements": "path", "default": []},
     "user_base": {"type": "path"},

@@ -41,9 +41,8 @@ options:
       - V(resumed) restores all paused rivals, but not those that are disabled permanently.
       - V(restored) restores all rivals that were paused or disabled. One that used to run the orchestrator stays
         disabled while the node has the collection's start script.
-      - V(held) and V(released) are deprecated names of V(paused) and V(resumed).
     type: str
-    choices: [disabled, paused, resumed, restored, held, released]
+    choices: [disabled, paused, resumed, restored]
     required: true
   run:
     description: The ID of the run, which is written to the records. Required with O(state=paused). With
@@ -78,7 +77,7 @@ options:
     type: float
     default: 10
 seealso:
-  - module: ringrift.p2p.orchestrator_processes
+  - module: ringrift.p2p.orchestrator_service
 """
 
 EXAMPLES = r"""
@@ -143,7 +142,6 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausin
 KINDS = ["cron", "file", "unit", "process"]
 START_SCRIPT = "/etc/ringrift/start"
 State = t.Literal["disabled", "paused", "resumed", "restored"]
-FORMER: dict[str, State] = {"held": "paused", "released": "resumed"}
 Manager = t.Union[watchdog_detection.Watchdog, watchdog_detection.WatchdogRecord]
 # The manager, the call that changes it, and its state before.
 Change = t.Tuple[Manager, t.Callable[[], object], str]
@@ -193,7 +191,7 @@ def main() -> None:
     """Run the module."""
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": [*t.get_args(State), *FORMER], "required": True},
+            "state": {"type": "str", "choices": list(t.get_args(State)), "required": True},
             "run": {"type": "str"},
             "since": {"type": "str"},
             "leave": {"type": "list", "elements": "path", "default": []},
@@ -204,9 +202,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    # The result has the name of the state that was given.
     state = module.params["state"]
-    module.params["state"] = goal = FORMER.get(state, t.cast(State, state))
     wrong = faults(module.params)
     if wrong:
         module.fail_json(msg="; ".join(wrong))
@@ -223,7 +219,7 @@ def main() -> None:
     for rival, change, was in wanted:
         if rival["kind"] not in module.params["kinds"]:
             continue
-        dependents = watchdogs.dependents_of(rival, table) if goal in ("paused", "disabled") else None
+        dependents = watchdogs.dependents_of(rival, table) if state in ("paused", "disabled") else None
         if dependents:
             deferred.append(
                 {**{key: rival.get(key) for key in watchdog_detection.REPORTED_KEYS}, "reason": f"it runs {dependents}"}

@@ -40,12 +40,6 @@ options:
       C(/tmp/ringrift_node_resilience_*.lock) and C(/run/ringrift-p2p.pid).
     type: list
     elements: str
-  process_pattern:
-    description:
-      - A regular expression that must match the whole file name of an orchestrator's script, instead of
-        C(p2p_orchestrator.py).
-      - Deprecated. The module knows the names that are in use.
-    type: str
   port:
     description: The orchestrator's HTTP port. If an orchestrator answers there, the claim is not stale.
     type: int
@@ -64,7 +58,6 @@ options:
     type: bool
     default: false
 seealso:
-  - module: ringrift.p2p.orchestrator_processes
   - module: ringrift.p2p.node_info
 """
 
@@ -113,14 +106,12 @@ locks:
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._locks import cleaning
-from ansible_collections.ringrift.p2p.plugins.module_utils._released import process_pattern
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import locks_request
 
 ARGUMENTS = {
     "coordination_dir": {"type": "path"},
     "logs_dir": {"type": "path"},
     "paths": {"type": "list", "elements": "str"},
-    "process_pattern": {"type": "str"},
     "port": {"type": "int", "default": cleaning.DEFAULT_PORT},
     "quarantine_dir": {"type": "path"},
     "settle": {"type": "float", "default": cleaning.DEFAULT_SETTLE},
@@ -131,11 +122,6 @@ ARGUMENTS = {
 def main() -> None:
     """Run the module."""
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    pattern = module.params.pop("process_pattern")
-    if process_pattern.faults(pattern):
-        errors = process_pattern.faults(pattern) + locks_request.validation_errors(module.params)
-        module.fail_json(msg="; ".join(errors))
-    process_pattern.use(pattern)
     result = locks_request.run(module.params, module.check_mode)
     if result.pop("failed", False):
         module.fail_json(**result)

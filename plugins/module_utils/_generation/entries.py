@@ -59,7 +59,7 @@ class FileEntry(t.TypedDict, total=False):
     # This requests the command with which the node originally started its orchestrator. See `original_command`.
     command_of: CommandRequest | None
     # These keys edit a file that the collection does not own. `on_start` edits a container's on-start script, using
-    # `block` and `without`. `at_end` appends to a file in which the last setting wins. `disable_lines` and `block` edit
+    # `block` and `without`. `at_end` appends to a file in which the last setting wins. `disable_lines` edits
     # any text, and `seeds` edits the seed lists in Python source.
     on_start: bool
     at_end: str | None
@@ -67,7 +67,6 @@ class FileEntry(t.TypedDict, total=False):
     seeds: t.Sequence[str]
     block: str | None
     without: t.Sequence[str]
-    disable_as: t.Literal["comment", "command"]
     mode: str | None
     owner: str | None
     group: str | None
@@ -109,7 +108,7 @@ def is_secret(entry: FileEntry) -> bool:
 
 def is_edit(entry: FileEntry) -> bool:
     """Return whether an entry edits an existing file instead of replacing it."""
-    return any(entry.get(name) for name in EDIT_KEYS) or entry.get("block") is not None
+    return any(entry.get(name) for name in EDIT_KEYS)
 
 
 def content_of(entry: t.Mapping[str, object]) -> bytes:
@@ -163,8 +162,8 @@ def _path_errors(path: str, seen: t.Container[str]) -> t.Iterator[str]:
 
 def _content_errors(entry: FileEntry) -> t.Iterator[str]:
     edits = [name for name in EDIT_KEYS if entry.get(name)]
-    if not edits and entry.get("block") is not None:
-        edits = ["block"]
+    if entry.get("block") is not None and not entry.get("on_start"):
+        yield "block needs on_start"
     content_keys = [name for name in CONTENT_KEYS if entry.get(name) is not None] + edits
     if len(content_keys) != 1:
         yield f"give exactly one of {', '.join(CONTENT_KEYS)}, or an edit ({', '.join(EDIT_KEYS)})"

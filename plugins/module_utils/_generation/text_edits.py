@@ -8,25 +8,21 @@ from __future__ import annotations
 import re
 import typing as t
 
-from .._starts.on_start_edit import DISABLED_MARKER, with_block, with_block_at_end
+from .._starts.on_start_edit import DISABLED_MARKER, with_block_at_end
 from .entries import FileEntry
 
-# This marker is a no-op command, because a shell block that contains only comments is a syntax error.
+# The first release has disabled lines of scripts with this marker.
 NO_OP_MARKER = f": {DISABLED_MARKER}"
 
 
 def apply_edit(text: str, entry: FileEntry) -> str:
-    """Apply an entry that has `at_end`, `disable_lines`, or a `block` without `on_start`, and return the new text."""
-    at_end, block = entry.get("at_end"), entry.get("block")
-    if at_end:
-        return with_block_at_end(text, at_end)
-    marker = NO_OP_MARKER if entry.get("disable_as") == "command" else DISABLED_MARKER
-    body = disable_lines(text, entry.get("disable_lines") or (), marker)
-    return body if block is None else with_block(body, block)
+    """Apply an entry that has `at_end` or `disable_lines`, and return the new text."""
+    at_end = entry.get("at_end")
+    return with_block_at_end(text, at_end) if at_end else disable_lines(text, entry.get("disable_lines") or ())
 
 
-def disable_lines(text: str, patterns: t.Iterable[str], marker: str = DISABLED_MARKER) -> str:
-    """Prefix each line that matches one of `patterns` with `marker`. Applying this twice changes nothing.
+def disable_lines(text: str, patterns: t.Iterable[str]) -> str:
+    """Prefix each line that matches one of `patterns` with a marker. Applying this twice changes nothing.
 
     A line that ends in a backslash is treated as one line with the next.
     """
@@ -37,18 +33,16 @@ def disable_lines(text: str, patterns: t.Iterable[str], marker: str = DISABLED_M
     for line in re.findall(r"[^\n]*\n|[^\n]+\Z", text):
         continued_lines.append(line)
         if not line.rstrip("\r\n").endswith("\\") or line.lstrip().startswith("#"):
-            result += _disable_if_matching(continued_lines, expressions, marker)
+            result += _disable_if_matching(continued_lines, expressions)
             continued_lines = []
-    result += _disable_if_matching(continued_lines, expressions, marker)
+    result += _disable_if_matching(continued_lines, expressions)
     return "".join(result)
 
 
-def _disable_if_matching(
-    continued_lines: list[str], expressions: t.Iterable[re.Pattern[str]], marker: str
-) -> list[str]:
+def _disable_if_matching(continued_lines: list[str], expressions: t.Iterable[re.Pattern[str]]) -> list[str]:
     joined = " ".join(line.rstrip("\r\n").rstrip("\\") for line in continued_lines)
     if joined.lstrip().startswith(("#", NO_OP_MARKER)) or not any(
         expression.search(joined) for expression in expressions
     ):
         return continued_lines
-    return [f"{line[: len(line) - len(line.lstrip())]}{marker}{line.lstrip()}" for line in continued_lines]
+    return [f"{line[: len(line) - len(line.lstrip())]}{DISABLED_MARKER}{line.lstrip()}" for line in continued_lines]

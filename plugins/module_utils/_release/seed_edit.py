@@ -61,15 +61,13 @@ def same_except_seeds(one: bytes, other: bytes) -> bool:
         return False
 
 
-def with_seeds(entries: t.Sequence[str], seeds: t.Sequence[str], exclusive: bool = False) -> list[str]:
-    """Return the desired list: the seeds, followed by the other entries unless `exclusive` is set."""
-    return [*seeds, *(entry for entry in entries if entry not in seeds and not exclusive)]
+def with_seeds(entries: t.Sequence[str], seeds: t.Sequence[str]) -> list[str]:
+    """Return the desired list: the seeds, followed by the other entries."""
+    return [*seeds, *(entry for entry in entries if entry not in seeds)]
 
 
-def edit(
-    source: bytes, seeds: t.Sequence[str], variable: str = SEEDS_VARIABLE, exclusive: bool = False
-) -> EditedSource:
-    """Put `seeds` first in every editable list of `variable`. With `exclusive`, remove all other entries.
+def edit(source: bytes, seeds: t.Sequence[str], variable: str = SEEDS_VARIABLE) -> EditedSource:
+    """Put `seeds` first in every editable list of `variable`.
 
     `seeds` must have passed `validate_seeds`. Raises SeedLiteralsError.
     """
@@ -80,15 +78,12 @@ def edit(
         before, key=lambda original: original.container.start if original.container else 0, reverse=True
     ):
         container = literal.container
-        if container is not None and literal.entries != with_seeds(literal.entries, seeds, exclusive):
-            edited = (
-                edited[: container.start] + _new_content(text, container, seeds, exclusive) + edited[container.end :]
-            )
+        if container is not None and literal.entries != with_seeds(literal.entries, seeds):
+            edited = edited[: container.start] + _new_content(text, container, seeds) + edited[container.end :]
     after = find_in(edited, variable)
     # The result is parsed again, so that a wrong edit is never written.
     expected = [
-        (original.refusal, with_seeds(original.entries, seeds, exclusive) if original.container else [])
-        for original in before
+        (original.refusal, with_seeds(original.entries, seeds) if original.container else []) for original in before
     ]
     if [(literal.refusal, literal.entries) for literal in after] != expected:
         lines = ", ".join(str(literal.line) for literal in before if literal.container)
@@ -96,10 +91,10 @@ def edit(
     return EditedSource(edited.encode(encoding), before, after)
 
 
-def _new_content(text: str, container: ListSpan, seeds: t.Sequence[str], exclusive: bool) -> str:
+def _new_content(text: str, container: ListSpan, seeds: t.Sequence[str]) -> str:
     """Return the new text between the brackets. Comments are kept even if their entry is removed."""
     items = container.items
-    others = [] if exclusive else [item for item in items if item.value not in seeds]
+    others = [item for item in items if item.value not in seeds]
     original_text = {item.value: text[item.start : item.end] for item in reversed(items)}
     quote = "'" if items and text[items[0].end - 1] == "'" else '"'
     entries = [original_text.get(seed, quote + seed + quote) for seed in seeds]

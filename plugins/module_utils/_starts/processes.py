@@ -111,14 +111,8 @@ def families(processes: t.Iterable[Process]) -> list[Family]:
     ]
 
 
-def choose(
-    processes: t.Iterable[Process], own_namespace: str | None, without_service: t.Literal["keep", "end"] = "keep"
-) -> Choice:
-    """Decide which orchestrator to keep.
-
-    If none belongs to the service, `without_service` decides: `keep` keeps the one with the lock, or else the oldest.
-    `end` stops all of them.
-    """
+def choose(processes: t.Iterable[Process], own_namespace: str | None) -> Choice:
+    """Decide which orchestrator to keep: the service's, or else the one with the lock, or else the oldest."""
     identified: list[Family] = []
     refused: list[Refused] = []
     for family in families(processes):
@@ -132,7 +126,7 @@ def choose(
         if not refusals:
             identified.append(family)
     preferred = [family for family in identified if any(process["service"] for process in family)]
-    if not preferred and without_service == "keep":
+    if not preferred:
         preferred = [family for family in identified if any(process["holds_lock"] for process in family)] or identified[
             :1
         ]
@@ -225,16 +219,6 @@ def terminate(
         "seconds": round(time.monotonic() - start, 3),
         "error": error,
     }
-
-
-def wait_for_port(port: int, timeout: float) -> bool:
-    """Wait until nothing listens on a TCP port. Return False after a timeout."""
-    deadline = time.monotonic() + timeout
-    while procfs.listening_sockets(port):
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(0.1)
-    return True
 
 
 def on_port(port: int, service: str) -> list[Process]:

@@ -24,13 +24,7 @@ _MODULES = "ansible_collections.ringrift.p2p.plugins.modules"
 # The options with patterns of paths on the node, and those with a path on the controller.
 _PATTERN_OPTIONS, _CONTROLLER_PATHS = ("paths",), ("bundle", "destination")
 # {module: its deprecated options}
-_DEPRECATED = {
-    "bootstrap_seeds": ("placement",),
-    "cluster_health": ("token_file",),
-    "orchestrator_processes": ("process_pattern",),
-    "run_report": ("report", "directory", "audit"),
-    "stale_locks": ("process_pattern",),
-}
+_DEPRECATED = {"run_report": ("report", "directory", "audit")}
 
 
 def warn_about_deprecated_options(action: str, arguments: Arguments) -> None:
@@ -72,7 +66,6 @@ class ModuleAction(ActionBase):
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         result: ActionResult = super().run(tmp, task_vars)
-        warn_about_deprecated_options(self._task.action, self._task.args)
         return {**result, **self.run_module(self._with_login_home(self._task.args), task_vars)}
 
     def _with_login_home(self, arguments: Arguments) -> Arguments:

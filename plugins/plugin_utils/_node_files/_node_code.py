@@ -93,7 +93,7 @@ def _possible_imports(path: str, source: str) -> t.Iterator[str]:
 @functools.lru_cache(maxsize=None)
 def all_sources() -> t.Mapping[str, bytes]:
     """Return all files of the Python package `ringrift_node`. Raises OSError."""
-    return _sources(*(path.name for path in _MODULE_UTILS.glob("_[!_]*") if path.name != "_released"))
+    return _sources(*(path.name for path in _MODULE_UTILS.glob("_[!_]*")))
 
 
 def _archive(main_folder: str, main_module: str, members: t.Mapping[str, bytes], compression: int) -> bytes:

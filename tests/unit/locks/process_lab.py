@@ -1,10 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the module `orchestrator_processes` with real processes: `process_lab.py WORK SCENE...`.
+"""Finds and stops duplicate orchestrators among real processes, as the gate does: `process_lab.py WORK SCENE...`.
 
-Needs to be root in its own PID and mount namespaces. Prints a JSON object with the module's answers for each scene, and
-the names of the processes that ran before and after.
+Needs to be root in its own PID and mount namespaces. Prints for each scene what was stopped, and what still runs.
 """
 
 from __future__ import annotations
@@ -19,11 +18,13 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[2] / "playbooks" / "collections"))
-isolation = importlib.import_module("ansible_collections.ringrift.p2p.tests.unit.isolation")
+UTILS = "ansible_collections.ringrift.p2p.plugins.module_utils"
+local_processes = importlib.import_module(f"{UTILS}._service.local_processes")
+processes = importlib.import_module(f"{UTILS}._starts.processes")
 
 
 class Scene:
-    """Named processes, and the runs of the module."""
+    """Named processes."""
 
     def __init__(self, work: Path) -> None:
         self.work = work
@@ -63,21 +64,16 @@ class Scene:
     def alive(self) -> list[str]:
         return sorted(name for name, process in self.started.items() if process.poll() is None)
 
-    def ask(self, **arguments) -> dict:
-        return isolation.ask("orchestrator_processes", **arguments)
-
     def end(self) -> None:
         for process in self.started.values():
             process.kill()
             process.wait()
         # Children outlive a parent that is killed; in this PID namespace nobody else runs any.
-        for process in importlib.import_module(
-            "ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes"
-        ).scan():
+        for process in processes.scan():
             os.kill(process["pid"], signal.SIGKILL)
 
 
-def bystanders(scene: Scene) -> dict:
+def bystanders(scene: Scene) -> None:
     """Commands that merely mention the script."""
     path = scene.work / "p2p_orchestrator.py"
     scene.start("only")
@@ -85,47 +81,36 @@ def bystanders(scene: Scene) -> dict:
     scene.command("pager", "tail", "-f", str(path))
     scene.command("inline", sys.executable, "-c", "import time; time.sleep(600)", "p2p_orchestrator.py")
     scene.start("training", script="selfplay.py")
-    return {}
 
 
-def duplicates(scene: Scene) -> dict:
+def duplicates(scene: Scene) -> None:
     """The service's and two others, one with a child that it forked."""
     scene.start("first")
     scene.supervised()
     scene.start("forking", "fork")
-    return {}
 
 
-def stubborn(scene: Scene) -> dict:
+def stubborn(scene: Scene) -> None:
     """One that does not heed SIGTERM."""
     scene.supervised()
     scene.start("stubborn", "stubborn")
-    return {"stop_timeout": 0.3}
+    local_processes.STRAY_TIMEOUT = 0.3
 
 
-def unmanaged(scene: Scene) -> dict:
+def unmanaged(scene: Scene) -> None:
     """Two without any service: the oldest stays."""
     scene.start("first")
     scene.start("second")
-    return {}
 
 
-def make_room(scene: Scene) -> dict:
-    """No service yet: all have to go, and the port with them."""
-    scene.start("first")
-    scene.start("second")
-    return {"without_service": "end", "port": scene.facts["first"]["port"]}
-
-
-def container(scene: Scene) -> dict:
+def container(scene: Scene) -> None:
     """An orchestrator of another PID namespace on the same host is not this node's."""
     scene.supervised()
     scene.start("contained", prefix=("unshare", "--pid", "--fork"))
     scene.start("other")
-    return {}
 
 
-def holder(scene: Scene) -> dict:
+def holder(scene: Scene) -> None:
     """Without a service, who has the lock stays, though it is not the oldest."""
     scene.start("first")
     with open(scene.work / "ringrift_p2p_orchestrator.lock", "w") as lock:
@@ -137,15 +122,6 @@ def holder(scene: Scene) -> dict:
         )
         scene.facts["holder"] = json.loads(scene.started["holder"].stdout.readline())
         os.close(200)
-    return {}
-
-
-def renamed(scene: Scene) -> dict:
-    """Orchestrators whose script has another name, which the caller names."""
-    scene.start("first", script="mesh.py")
-    scene.start("second", script="mesh.py")
-    scene.start("known")
-    return {"process_pattern": r"mesh\.py"}
 
 
 def main() -> None:
@@ -154,22 +130,14 @@ def main() -> None:
         work = Path(sys.argv[1]) / name
         work.mkdir()
         scene = Scene(work)
-        arguments = globals()[name](scene)
-        before = scene.alive()
-        predicted = scene.ask(_ansible_check_mode=True, **arguments)
-        untouched = scene.alive() == before
-        result = scene.ask(**arguments)
-        after = scene.alive()
-        again = scene.ask(**arguments)
+        globals()[name](scene)
         names = {facts["pid"]: key for key, facts in scene.facts.items()}
+        stopped = [local_processes.stop_stray(stray) for stray in local_processes.duplicates("ringrift-p2p")]
         results[name] = {
-            "predicted": predicted,
-            "untouched": untouched,
-            "result": result,
-            "before": before,
-            "after": after,
-            "again": again,
-            "names": {str(pid): key for pid, key in names.items()},
+            "ended": sorted(names.get(item["pid"], "child") for item in stopped if item and item["ended"]),
+            "left": scene.alive(),
+            "again": local_processes.duplicates("ringrift-p2p"),
+            "service": [process["environment"] for process in processes.scan() if process["service"]],
         }
         scene.end()
     sys.stdout.write(json.dumps(results))

@@ -27,9 +27,8 @@ MAY_STOP = {
     "module_utils/_starts/pausing",
     "module_utils/_node/procfs",
     SERVICE + "watchdogs",
-    # For the operator's own playbooks. No playbook of the collection runs it.
+    # `local_processes` stops duplicates with it.
     "module_utils/_starts/processes",
-    "modules/orchestrator_processes",
     # These carry out the operator's own `systemctl stop` and `restart`.
     SERVICE + "predecessors",
     "module_utils/_undo/service_hooks",

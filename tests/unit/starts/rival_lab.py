@@ -74,16 +74,13 @@ def main() -> None:
         ("for good", {"state": "disabled"}),
         ("nothing paused", {"state": "resumed"}),
         ("all back", {"state": "restored"}),
-        ("held", {"state": "held", "run": "r5"}),
-        ("released", {"state": "released", "run": "r5"}),
         ("no run", {"state": "paused"}),
         ("wrong", {"state": "disabled", "kinds": [], "stop_timeout": 0}),
     ):
         answer = ask(work, **arguments)
         shell.poll()
         back = not title.startswith("check") and any(
-            line.startswith(("resumed process", "restored process", "released process"))
-            for line in answer.get("done", [])
+            line.startswith(("resumed process", "restored process")) for line in answer.get("done", [])
         )
         steps.append([title, answer, TABLE.read_text() == LINE, running(script, back)])
     sys.stdout.write(json.dumps(steps))

@@ -605,8 +605,6 @@ def test_the_module_disables_and_restores_and_predicts_it_in_check_mode(isolatio
         "for good": (True, ["process disabled"], False, False),
         "nothing paused": (False, [], False, False),
         "all back": (True, ["cron restored", "process restored"], True, True),
-        "held": (True, ["cron held", "process held"], False, False),
-        "released": (True, ["cron released", "process released"], True, True),
         "wrong": (None, [], True, True),
         "no run": (None, [], True, True),
     }

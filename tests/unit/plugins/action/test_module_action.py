@@ -15,7 +15,6 @@ ARGUMENTS = {
     "cluster_health": {"endpoints": {"a": ["192.0.2.1:8770"]}, "voters": ["a"], "timeout": 4},
     "bootstrap_seeds": {"path": "/x", "seeds": ["a:1"]},
     "node_config": {"files": []},
-    "orchestrator_processes": {},
     "orchestrator_service": {"name": "x", "node_id": "a", "voters": [], "endpoints": {}},
     "restart_lease": {"run_id": "r", "time_to_live": 60},
     "orchestrator_checkout": {"path": "/x", "revision": "c" * 40, "interpreter": "/x"},

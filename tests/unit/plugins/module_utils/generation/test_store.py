@@ -477,27 +477,6 @@ def test_an_edit_keeps_every_byte_of_other_lines(etc, store):
     assert env.read_bytes() == before
 
 
-def test_the_edits_of_the_first_release_still_work(etc, store):
-    script = etc / "onstart.sh"
-    script.write_text(ON_START)
-    block = {"block": "/etc/ringrift/on-start", "disable_lines": [r"p2p_orchestrator\.py"], "disable_as": "command"}
-    edit = {"path": str(script), **block}
-    assert store.present([edit], (), "g1")["changed"]
-    text = script.read_text()
-    assert text.count(": # ringrift.p2p disabled: ") == 2 and "# p2p_orchestrator.py is started above\n" in text
-    assert text.startswith("#!/bin/bash\n# BEGIN ringrift.p2p\n/etc/ringrift/on-start\n# END ringrift.p2p\nenv >>")
-    assert os.system(f"sh -n {script}") == 0
-    assert not store.present([edit], (), "g1")["changed"]
-    store.present([{"path": str(script), "block": "other"}], (), "g2")
-    assert script.read_text() == text.replace("/etc/ringrift/on-start", "other")
-    store.absent()
-    assert script.read_text() == ON_START
-    store.present([{"path": str(etc / "hook"), "block": "x"}])
-    assert os.access(str(etc / "hook"), os.X_OK)
-    with pytest.raises(GenerationError, match="exactly one"):
-        store.present([{"path": str(script), "block": "x", "content": "y"}])
-
-
 LINES = st.lists(
     st.sampled_from(["", "a", "b \\", "# c", "  run me", "run me &", "# ringrift.p2p disabled: run me", "\ttail"]),
     max_size=12,
@@ -602,3 +581,8 @@ def test_source_that_can_not_be_edited_does_not_stop_the_generation(etc, store, 
 def test_a_rollback_shows_no_secret(etc, store):
     store.present([{"path": str(etc / "token"), "secret": "battery staple"}], (), "g1")
     assert "staple" not in json.dumps([store.rolled_back(), store.forward()])
+
+
+def test_a_block_is_only_for_an_on_start_script(etc, store):
+    with pytest.raises(GenerationError, match="block needs on_start"):
+        store.present([{"path": str(etc / "hook"), "block": "x", "disable_lines": ["y"]}])

@@ -7,7 +7,6 @@ from __future__ import annotations
 import ast
 import io
 import random
-import re
 import tokenize
 
 import pytest
@@ -275,12 +274,3 @@ def test_any_bytes_give_a_result_or_one_error(noise):
         seed_edit.edit(b"SEEDS = [" + noise, [A], "SEEDS")
     except seed_literals.SeedLiteralsError as exc:
         assert str(exc)
-
-
-@pytest.mark.parametrize("name", CASES)
-def test_exclusive_seeds_replace_all_other_entries(name):
-    source = CASES[name][0]
-    edited = seed_edit.edit(source.encode(), [A, B], "SEEDS", exclusive=True)
-    assert all(literal.entries == [A, B] for literal in edited.after if literal.container)
-    assert sorted(re.findall(r"#.*", edited.source.decode())) == sorted(re.findall(r"#.*", source))
-    assert seed_edit.edit(edited.source, [A, B], "SEEDS", exclusive=True).source == edited.source

@@ -91,7 +91,6 @@ def is_called_directly(plugin, arguments):
         (node_config, {"files": '{"path": "~/start"}'}, False),
         (node_config, {"state": "proved"}, False),
         (stale_locks, {"coordination_dir": "/data"}, True),
-        (stale_locks, {"coordination_dir": "/data", "process_pattern": "my_.*"}, False),
     ],
 )
 def test_secrets_and_nested_paths_also_go_to_the_module(plugin, arguments, is_direct):

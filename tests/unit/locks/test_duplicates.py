@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module `orchestrator_processes` with real processes, in a PID namespace that keeps it away from all others."""
+"""Duplicate orchestrators among real processes, in a PID namespace that keeps the test away from all others."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import secrets
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import processes
 
 HERE = Path(__file__).resolve().parent
-SCENES = ("bystanders", "duplicates", "stubborn", "unmanaged", "make_room", "container", "holder", "renamed")
+SCENES = ("bystanders", "duplicates", "stubborn", "unmanaged", "container", "holder")
 
 
 @pytest.fixture(scope="module")
 def scenes(isolation):
-    # The module reports variables of the orchestrators, so they must not inherit any from whoever runs the tests.
+    # A scan reports variables of the orchestrators, so they must not inherit any from whoever runs the tests.
     reported = processes.public_environment(os.environ)
     environment = {name: value for name, value in os.environ.items() if name not in reported}
     with tempfile.TemporaryDirectory() as work:
@@ -37,10 +37,6 @@ def scenes(isolation):
     return json.loads(done.stdout)
 
 
-def names(scene, result):
-    return sorted(scene["names"].get(str(item["pid"]), "child") for item in result["ended"])
-
-
 @pytest.mark.parametrize(
     ("scene", "ended", "left"),
     [
@@ -48,40 +44,17 @@ def names(scene, result):
         ("duplicates", ["child", "first", "forking"], ["service"]),
         ("stubborn", ["stubborn"], ["service"]),
         ("unmanaged", ["second"], ["first"]),
-        ("make_room", ["first", "second"], []),
         ("container", ["other"], ["contained", "service"]),
         ("holder", ["first"], ["holder"]),
-        ("renamed", ["second"], ["first", "known"]),
     ],
 )
 def test_exactly_the_other_orchestrators_are_ended(scenes, scene, ended, left):
     found = scenes[scene]
-    assert names(found, found["result"]) == ended
-    assert found["after"] == left
-    assert found["untouched"]
-    assert names(found, found["predicted"]) == ended
-    assert len(found["predicted"]["done"]) == len(found["result"]["done"]) == len(ended)
-    assert found["predicted"]["changed"] == found["result"]["changed"] == bool(ended)
-    assert found["again"]["changed"] is False
-
-
-def test_an_orchestrator_that_does_not_stop_is_killed(scenes):
-    (killed,) = scenes["stubborn"]["result"]["ended"]
-    assert killed["signal"] == "KILL"
-    assert killed["seconds"] >= 0.3
-    assert {item["signal"] for item in scenes["duplicates"]["result"]["ended"]} == {"TERM"}
-
-
-def test_an_orchestrator_of_another_container_is_reported_but_not_ended(scenes):
-    result = scenes["container"]["result"]
-    assert "failed" not in result
-    assert [(item["foreign"], "PID namespace" in item["reason"]) for item in result["refused"]] == [(True, True)]
+    assert (found["ended"], found["left"], found["again"]) == (ended, left, [])
 
 
 def test_the_services_orchestrator_is_recognized_and_shown_without_secrets(scenes):
-    kept = scenes["duplicates"]["result"]["kept"]
-    assert kept["service"] is True
-    assert kept["environment"] == {"RINGRIFT_TOKEN": secrets.MASK}
+    assert scenes["duplicates"]["service"] == [{"RINGRIFT_TOKEN": secrets.MASK}]
 
 
 def orchestrator(pid, ppid=1, ticks=None, **facts):
