@@ -22,7 +22,7 @@
   strategy: linear
   gather_facts: false
   vars:
-    p2p_diagnose_only: true
+    __p2p_task: diagnose
   tasks:
     - name: Observe
       ansible.builtin.import_role:
@@ -42,7 +42,7 @@
   strategy: linear
   gather_facts: false
   vars:
-    p2p_diagnose_only: true
+    __p2p_task: diagnose
   tasks:
     - name: Report
       ansible.builtin.import_role:

@@ -3,4 +3,4 @@
 - name: Diagnose the cluster and plan its repair
   ansible.builtin.import_playbook: diagnose.yml
   vars:
-    p2p_planning: true
+    __p2p_task: plan

@@ -6,4 +6,4 @@
 - name: Protect the healthy nodes
   ansible.builtin.import_playbook: stabilize.yml
   vars:
-    p2p_protecting: true
+    __p2p_task: protect

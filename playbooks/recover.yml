@@ -4,4 +4,4 @@
 - name: Repair the cluster with a new list of voters
   ansible.builtin.import_playbook: stabilize.yml
   vars:
-    p2p_recovering: true
+    __p2p_task: recover

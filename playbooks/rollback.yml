@@ -4,4 +4,4 @@
 - name: Roll the nodes back by one generation
   ansible.builtin.import_playbook: stabilize.yml
   vars:
-    p2p_rolling_back: true
+    __p2p_task: rollback

@@ -83,7 +83,7 @@
     - name: End here if this is no rollback
       tags: *repairs
       ansible.builtin.meta: end_play
-      when: not (p2p_rolling_back | default(false))
+      when: p2p_begun.request.task not in ['rollback', 'uninstall']
     - name: Preview the rollback
       tags: *repairs
       ansible.builtin.import_role:
@@ -225,7 +225,7 @@
     - name: End here unless the collection is set up or uninstalled
       tags: *repairs
       ansible.builtin.meta: end_play
-      when: __p2p_task | default('') not in ['setup', 'uninstall']
+      when: p2p_begun.request.task not in ['setup', 'uninstall']
     - name: Finish the task
       tags: *repairs
       ansible.builtin.import_role:

@@ -14,11 +14,19 @@ from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
+from ..plugin_utils._base._request import Request
 from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._report import _history, _report_files, _reports_directory, _unfinished_runs
 from ..plugin_utils._report._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.inputs import _command_line, _inputs, _probe_plan, _task_context, _variable_files
+from ..plugin_utils._run.inputs import (
+    _command_line,
+    _inputs,
+    _probe_plan,
+    _stated_request,
+    _task_context,
+    _variable_files,
+)
 
 
 class ActionModule(_task_context.RunAction):
@@ -30,24 +38,25 @@ class ActionModule(_task_context.RunAction):
         try:
             return self._prepare(state, task_vars)
         except AnsibleActionFail:
-            if state.only_diagnoses and not self._task.check_mode:
+            if Request(_stated_request.task_of(self)).only_diagnoses and not self._task.check_mode:
                 _task_context.notify_failure(self, task_vars)
             raise
 
     def _prepare(self, state: RunState, task_vars: Variables) -> ActionResult:
-        settings = _task_context.validated_settings(self, task_vars)
+        task = _stated_request.task_of(self)
+        settings = _task_context.validated_settings(self, task_vars, task)
         source = _task_context.hosts_file_path(self, task_vars)
         now = datetime.datetime.now(datetime.timezone.utc)
         run_id = now.strftime("%Y%m%dT%H%M%S.%fZ")
         report = _report_files.newest_report(_report_files.directory_of(settings), run_id)
         try:
             text = _regular_file.read(source)
-            settings = _inputs.resolve_names(settings, text, source, state.recovers)
+            settings = _inputs.resolve_names(settings, text, source, task == "recover")
             settings = _variable_files.checked(
                 settings, task_vars, _inputs.read_cluster(text, source, settings)["hosts"]
             )
             # Before a recovery removes voters, even those that the operator declares gone are queried.
-            probe_settings: Settings = {**settings, "p2p_gone": []} if state.recovers else settings
+            probe_settings: Settings = {**settings, "p2p_gone": []} if task == "recover" else settings
             hosts = list(task_vars["ansible_play_batch"])
             maintenance = _task_context.rendered_variable(self, state, hosts, "p2p_maintenance")
             probes = _probe_plan.plan_probes(text, source, probe_settings, hosts, run_id, maintenance)
@@ -55,6 +64,7 @@ class ActionModule(_task_context.RunAction):
             raise AnsibleActionFail(str(exc)) from exc
         setup: RunSetup = {
             **probes,
+            "request": _stated_request.build(task, settings, task_vars).stored(),
             "settings": settings,
             "seen_lately": _inputs.recently_seen(report, now.timestamp(), settings["p2p_lost_after"]),
             "lost_long": _inputs.long_unreachable(report, now.timestamp(), settings["p2p_lost_after"]),

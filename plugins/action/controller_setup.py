@@ -26,7 +26,7 @@ class ActionModule(_task_context.RunAction):
         state = RunState.load(task_vars)
         if _finalize.refusal(state):
             return {"changed": False}
-        if state.setup["settings"].get("task") == "uninstall":
+        if state.request.task == "uninstall":
             return self._unschedule(state, task_vars)
         chosen = _task_context.chosen_settings(self, task_vars)
         folder = task_vars.get("inventory_dir") or os.path.dirname(_task_context.hosts_file_path(self, task_vars))

@@ -53,8 +53,6 @@ from ..plugin_utils._run.inputs import (
 
 OPTIONS = {
     "observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK},
-    "rollback": {"type": "bool", "default": False},
-    "recover": {"type": "bool", "default": False},
     "all_files": {"type": "bool", "default": False},
     "early": {"type": "bool", "default": False},
 }
@@ -129,9 +127,9 @@ class ActionModule(_task_context.RunAction):
         check = _Check(self, state, task_vars, arguments["observed"] == FIRST_CHECK, arguments["all_files"])
         if arguments["early"]:
             run_plan, lines = check.early_start()
-        elif arguments["rollback"]:
+        elif check.is_first and state.rolls_back:
             run_plan, lines = check.rollback()
-        elif arguments["recover"]:
+        elif check.is_first and state.recovers:
             run_plan, lines = check.recovery()
         elif check.is_first:
             run_plan, lines = check.repair()
@@ -204,10 +202,10 @@ class _Check:
             raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
         directory, run_id = _report_files.directory_of(settings), self.setup["run"]["id"]
         past_runs = _report_files.runs_with_changes(directory, run_id, requested_run)
-        hosts_path, is_uninstall = os.path.realpath(self.source), settings.get("task") == "uninstall"
+        hosts_path, is_uninstall = os.path.realpath(self.source), self.state.request.task == "uninstall"
         past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
         previews = {name: node.rollback_preview for name, node in self.state.nodes.items()}
-        limited = bool(self.task_vars.get("ansible_limit"))
+        limited = bool(self.state.request.nodes)
         observations = _inputs.observations(self.observed)
         watchdogs = {name: observation["disabled_watchdogs"] for name, observation in observations.items()}
         started = _unfinished_rollback.read(directory, past_runs)
@@ -259,6 +257,7 @@ class _Check:
         saved_plan = _task_context.plan_to_follow(setup["settings"]) if self.is_first else None
         return EvaluationInputs(
             self.observed,
+            state.request,
             outside=_probe_plan.views_outside(setup, self.observed, state.outside_voters()),
             seen_lately=setup["seen_lately"],
             lost_long=setup["lost_long"],
@@ -282,7 +281,7 @@ class _Check:
     def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:
         """Return the run plan. `text` replaces the run's own hosts file."""
         action, task_vars, state, setup = self.action, self.task_vars, self.state, self.setup
-        find_release, limit = release_finder(), str(task_vars.get("ansible_limit") or "")
+        find_release, limit = release_finder(), ",".join(state.request.nodes)
         # A recovery has its own rules for `p2p_gone`, which may name a new machine or a voter without an entry.
         settings: Settings = {**setup["settings"], "p2p_gone": []} if state.recovers else setup["settings"]
         cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)

@@ -10,7 +10,7 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base import _settings
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.inputs import _command_line, _limit, _task_context
+from ..plugin_utils._run.inputs import _command_line, _limit, _stated_request, _task_context
 
 NO_CLUSTER = (
     "The inventory has no hosts of a cluster. Link your distributed_hosts.yaml to inventory/distributed_hosts.yaml "
@@ -34,11 +34,10 @@ class ActionModule(_task_context.RunAction):
             return {"changed": False}
         if _limit.is_task_on_macs(_command_line.playbook_names(), selected, groups):
             return {"changed": False}
-        task = _task_context.task_of(self)
         reasons = _task_context.rendered_variable(self, RunState.load(task_vars), selected, "p2p_excluded_reason")
         sentence = _command_line.respelled(_limit.why_no_node(limit, {name: reasons.get(name) for name in selected}))
         errors = _limit.errors(limit, groups, is_task=False)
-        if errors or task:
+        if errors or _stated_request.task_of(self) in _settings.TASKS:
             raise AnsibleActionFail("\n".join([*errors, sentence]))
         _task_context.display.display(sentence)
         return {"changed": False, "ends_run": True}

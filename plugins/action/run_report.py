@@ -14,13 +14,14 @@ from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes
 from ..plugin_utils._base._module_action import ActionResult, Variables, warn_about_deprecated_options
-from ..plugin_utils._base._settings import ReportSettings
+from ..plugin_utils._base._settings import TASKS, ReportSettings
 from ..plugin_utils._report import (
     _evidence,
     _notify,
     _report,
     _report_files,
     _reports_directory,
+    _request,
     _result,
     _screen,
     _unfinished_runs,
@@ -29,7 +30,7 @@ from ..plugin_utils._report._notify import NotificationOutcome
 from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.evaluate import _protect, _rollback, _update_runs
+from ..plugin_utils._run.evaluate import _rollback, _update_runs
 from ..plugin_utils._run.execute import (
     _cordon,
     _finalize,
@@ -42,10 +43,9 @@ from ..plugin_utils._run.execute import (
     _soak,
     _waves,
 )
-from ..plugin_utils._run.inputs import _command_line, _inputs, _task_context
+from ..plugin_utils._run.inputs import _command_line, _inputs, _stated_request, _task_context
 
 OPTIONS: dict[str, object] = {
-    **{name: {"type": "bool", "default": False} for name in ("diagnose_only", "rollback", "plan")},
     "report": {"type": "dict"},
     "directory": {"type": "path"},
     "audit": {"type": "list", "elements": "dict", "default": []},
@@ -70,16 +70,16 @@ class ActionModule(_task_context.ControllerAction):
         judgement, setup = state.plan, state.setup
         if state.awaited:
             return {**_finished(*_after_wait(state), judgement), "cordoned": _cordon.active(state)}
-        report, audit = self._made(state, task_vars, arguments["diagnose_only"], arguments["rollback"])
-        other = arguments["diagnose_only"] or arguments["rollback"] or report["run"]["recovers"]
+        report, audit = self._made(state, task_vars)
+        other = state.only_diagnoses or state.rolls_back or state.recovers
         preview = self._task.check_mode and not other
         plan = None
-        if (arguments["plan"] or preview) and not (judgement.get("moved") or judgement.get("failed")):
+        if (state.request.task == "plan" or preview) and not (judgement.get("moved") or judgement.get("failed")):
             plan = _task_context.build_saved_plan(setup, judgement, state.checks())
         report["run"]["unfinished"] = _unfinished_runs.describe(
             _report_files.directory_of(setup["settings"]),
             os.getppid(),
-            forget=not (arguments["diagnose_only"] or self._task.check_mode),
+            forget=not (state.only_diagnoses or self._task.check_mode),
         )
         # The alert goes first, because the disk may be full.
         try:
@@ -123,17 +123,17 @@ class ActionModule(_task_context.ControllerAction):
             return NotificationOutcome(f"heartbeat not sent: {exc}", failed=True)
         return _notify.ping(url, report, message) if url else None
 
-    def _run(self, state: RunState, task_vars: Variables, diagnose_only: bool, rollback: bool) -> ReportedRun:
+    def _run(self, state: RunState) -> ReportedRun:
         """What kind of run it was, and with which options."""
         judgement, setup = state.plan, state.setup
         digest = state.leader_edit.get("digest") or state.hosts_edit.get("digest", "")
         # Gossip may have brought the new leader into a linked file before the run's own edit.
         is_edited = state.hosts_edit.get("changed") or digest != state.hosts_edit.get("digest", "")
         backup = state.hosts_edit.get("backup_file") if is_edited else None
-        recovers = judgement.get("recovering") or state.recovers
-        # Once a new list of voters is in the hosts file, all on it are survivors.
-        survivors = judgement["voters"] if backup else setup["settings"]["p2p_survivors"]
-        options, secret_options = _task_context.typed_options()
+        request = state.request
+        if state.recovers and backup:
+            # Once a new list of voters is in the hosts file, all on it are survivors.
+            request = request._replace(survivors=tuple(judgement["voters"]))
         return {
             "id": setup["run"]["id"],
             "started": setup["run"]["started"],
@@ -141,28 +141,20 @@ class ActionModule(_task_context.ControllerAction):
             "controller": setup["run"]["controller"],
             "finished": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
             "revision": judgement["digest"],
-            "limit": str(task_vars.get("ansible_limit") or ""),
+            "request": request.stored(),
+            "limit": ",".join(request.nodes),
             "check_mode": self._task.check_mode,
-            "rollback": rollback,
-            "diagnose_only": diagnose_only,
+            "rollback": request.rolls_back,
+            "diagnose_only": request.only_diagnoses,
             "plan_moved": bool(judgement.get("moved")),
-            "recovers": recovers,
-            "protects": _protect.is_only_goal(setup["settings"]),
-            "rotates": bool(setup["settings"]["p2p_rotation"]),
             "refused": bool(judgement["refused"] and judgement["before"]["problems"]) and not judgement["touched"],
             "other_run": state.leases.get("other_run") or "",
-            # For the command that the operator should run next.
-            "survivors": ",".join(survivors if recovers else ()),
-            "leader": setup["settings"]["p2p_leader"] or "",
-            "gone": ",".join(setup["settings"]["p2p_gone"]),
             "given": _command_line.inventory_options(),
-            "options": options,
-            "secret_options": secret_options,
+            "secret_options": _stated_request.typed_settings()[1],
             "busy": setup["settings"]["p2p_busy"],
             "selfplay": judgement["selfplay"],
-            "tag_options": _task_context.tag_options(task_vars),
             "hosts_file": {"backup": backup, "digest": digest} if backup else None,
-            "kind": "rollback" if rollback else _rollback.kind_of_run(judgement),
+            "kind": "rollback" if request.rolls_back else _rollback.kind_of_run(judgement),
             "undoes": "" if state.stopped else judgement.get("undoes", ""),
             "required_step": judgement.get("required_step", []),
         }
@@ -170,8 +162,6 @@ class ActionModule(_task_context.ControllerAction):
     def _add_request(self, run: ReportedRun, state: RunState, task_vars: Variables) -> None:
         """Add the parts of the request that only some runs have."""
         settings, folder = state.setup["settings"], _command_line.playbook_folder()
-        if "task" in settings:
-            run["task"] = settings["task"]
         if setup_step := state.controller_setup.get("setup_step"):
             run["setup_step"] = setup_step
         run["notes"] = [
@@ -187,17 +177,16 @@ class ActionModule(_task_context.ControllerAction):
         if "p2p_busy" in _task_context.chosen_settings(self, task_vars).difference(_command_line.typed_variables()):
             run["stored_busy"] = settings["p2p_busy"]
 
-    def _made(
-        self, state: RunState, task_vars: Variables, diagnose_only: bool, rollback: bool
-    ) -> tuple[Report, t.Sequence[object]]:
+    def _made(self, state: RunState, task_vars: Variables) -> tuple[Report, t.Sequence[object]]:
         """The report and the events for the audit log, from what the tasks of the run registered."""
         judgement, final_plan = state.plan, state.final_plan
+        diagnose_only, rollback = state.only_diagnoses, state.rolls_back
         again = None if not final_plan or final_plan.get("failed") else final_plan.get("before")
         acts = [] if diagnose_only else _finalize.shown_steps(state)
         problems = _finalize.evaluation_error(judgement) + list(judgement.get("moved") or ())
         if not diagnose_only:
             problems = _finalize.run_problems(state) + (_finalize.evaluation_error(final_plan) if final_plan else [])
-        run = self._run(state, task_vars, diagnose_only, rollback)
+        run = self._run(state)
         self._add_request(run, state, task_vars)
         run["failed"] = any(plan.get("failed") for plan in (judgement, final_plan) if plan)
         if not diagnose_only:
@@ -296,7 +285,7 @@ def _reasons_to_fail(report: Report, run_plan: RunPlan) -> list[str]:
     run = report["run"]
     if run["diagnose_only"] or run["check_mode"]:
         return report["problems"] if run_plan.get("failed") else []
-    if "task" not in run:
+    if _request.of(run).task not in TASKS:
         return report["problems"]
     return [] if _result.status(report) == "done" else [_result.sentence(report), *report["problems"]]
 

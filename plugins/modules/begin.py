@@ -33,6 +33,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+request:
+  description: What the run is asked to do, which is its C(task), its C(nodes) and its parameters.
+  type: dict
+  returned: success
 scope:
   description: The nodes that this run may change.
   type: list

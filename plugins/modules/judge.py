@@ -30,16 +30,6 @@ options:
     type: str
     choices: [p2p_observed, p2p_observed_again]
     default: p2p_observed
-  rollback:
-    description: Whether the nodes roll back to their previous generation, as predicted in C(p2p_rollback_foreseen).
-    type: bool
-    default: false
-  recover:
-    description:
-      - Whether a quorum of the voters is permanently lost, so that a new voter list is built from C(p2p_survivors).
-        Fails with all reasons if that would be unsafe.
-    type: bool
-    default: false
   early:
     description: Whether to plan only the start of workers without a running orchestrator, while the run waits for the
       heartbeats of other nodes.

@@ -23,7 +23,7 @@ description:
     C(told.json) next to the reports stores the open alerts.
   - Publishes RV(summary) as the statistic C(p2p_summary), as M(ansible.builtin.set_stats) does.
     AWX shows it as an artifact.
-  - With O(plan), also writes what a run would do, and its premises. A run with C(p2p_plan) follows such a plan.
+  - For C(plan) and in check mode, also writes what a run would do. A run with C(p2p_plan) follows such a plan.
   - Runs on the controller. P(ringrift.p2p.console#callback) and P(ringrift.p2p.report#callback) show the report.
   - The report is the output of a run, so it is written in check mode too.
 extends_documentation_fragment:
@@ -40,19 +40,6 @@ notes:
   - When to use it. Never directly; the playbooks call it.
   - What it may destroy. Nothing. It adds a folder for each run and replaces the link C(latest).
 options:
-  diagnose_only:
-    description: Whether the run only diagnoses the cluster, so that findings don't make it fail.
-    type: bool
-    default: false
-  rollback:
-    description: Whether nodes went back to their previous generation.
-    type: bool
-    default: false
-  plan:
-    description: Whether to write C(plan.json) and C(plan.html) as well, which show what a run would do. Check mode
-      always writes them, except for rollbacks and with O(diagnose_only).
-    type: bool
-    default: false
   report:
     description: A report from the filter P(ringrift.p2p.cluster_report#filter), to write instead of that of the run.
       Deprecated.

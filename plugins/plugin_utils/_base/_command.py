@@ -5,7 +5,10 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
+
+from ._request import Request
 
 # - `reads` changes nothing but the reports. A playbook with --check only reads, too.
 # - `reads_elsewhere` is the same, but runs on the machine that its advice names instead of the controller.
@@ -43,15 +46,42 @@ class Command(str):
         return Command(f"{self} --check --diff", "reads") if self.effect == "has_preview" else self
 
 
+class PlaybookCommand(Command):
+    """The command for a request. To change it, change its request."""
+
+    __slots__ = ("request",)
+    request: Request
+
+    def __new__(cls, request: Request) -> PlaybookCommand:
+        """Print the request."""
+        command = str.__new__(cls, request.command_line())
+        command.effect, command.request = "reads" if request.only_diagnoses else "has_preview", request
+        return command
+
+    def __getnewargs__(self) -> tuple[Request]:  # type: ignore[override]
+        return (self.request,)
+
+    def with_variables(self, **values: object) -> PlaybookCommand:
+        """Return the command with these settings."""
+        return PlaybookCommand(self.request.with_variables(**values))
+
+    def limited_to(self, *nodes: str) -> PlaybookCommand:
+        """Return the command for these nodes."""
+        return PlaybookCommand(self.request._replace(nodes=nodes))
+
+
 NO_COMMAND = Command("", "reads")
 
 
 def required_step(advice: str, command: Command) -> list[str]:
     """Return advice and its command as plain data, which can pass through Ansible's variables."""
-    return [advice, str(command), command.effect]
+    request = [json.dumps(command.request.stored())] if isinstance(command, PlaybookCommand) else []
+    return [advice, str(command), command.effect, *request]
 
 
 def of_required_step(step: t.Sequence[str]) -> Command:
-    """Return the command in a result of `required_step`. Earlier releases have stored no effect."""
+    """Return the command in a result of `required_step`. Earlier releases have stored no effect and no request."""
+    if step[3:]:
+        return PlaybookCommand(Request.from_stored(json.loads(step[3])))
     effect: Effect = next((effect for effect in t.get_args(Effect) if effect in step[2:]), "changes")
     return Command(step[1], effect) if step[1] else NO_COMMAND

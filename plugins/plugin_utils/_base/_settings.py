@@ -60,7 +60,6 @@ class ReportSettings(t.TypedDict):
 class _FromRequest(t.TypedDict, total=False):
     # The repairs that `--tags` and `--skip-tags` select. Missing or None if all are selected.
     p2p_tags: list[str] | None
-    task: Task
     # For how many seconds a task waits for jobs after its run.
     long_wait: float
 

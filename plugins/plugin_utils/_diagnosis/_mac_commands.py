@@ -8,8 +8,8 @@ from __future__ import annotations
 import shlex
 
 from .._base import _providers
-from .._base._command import Command
-from .._findings import _catalogue, _findings
+from .._base._command import PlaybookCommand
+from .._findings import _catalogue
 from .._hosts_file._types import Cluster
 
 
@@ -19,24 +19,24 @@ def is_mac(name: str, cluster: Cluster) -> bool:
     return (host["provider"] if host else _providers.from_host_name(name)) == "mac"
 
 
-def restart(name: str) -> Command:
+def restart(name: str) -> PlaybookCommand:
     """Return the command that starts or restarts the Mac's orchestrator in the role that the hosts file gives it."""
-    return _findings.on_nodes(_catalogue.RESTART_NODE, [name])
+    return _catalogue.RESTART_NODE.limited_to(name)
 
 
-def start(name: str) -> Command:
+def start(name: str) -> PlaybookCommand:
     """Return the command that starts the Mac's orchestrator, but leaves a stalled one alone."""
-    return _findings.on_nodes(_catalogue.SETUP.with_options("-l NODE"), [name])
+    return _catalogue.SETUP.limited_to(name)
 
 
-def set_leader(name: str, leader: str) -> Command:
+def set_leader(name: str, leader: str) -> PlaybookCommand:
     """Return the command that makes the Mac `name` follow `leader`, or lead if it is `leader` itself."""
-    return restart(name).with_options(f"-e p2p_leader={shlex.quote(leader)}")
+    return restart(name).with_variables(p2p_leader=leader)
 
 
-def update(name: str) -> Command:
+def update(name: str) -> PlaybookCommand:
     """Return the command that gives the Mac the nodes' commit."""
-    return _findings.on_nodes(_catalogue.UPDATE, [name])
+    return _catalogue.UPDATE.limited_to(name)
 
 
 def folder_of(name: str, cluster: Cluster) -> str | None:

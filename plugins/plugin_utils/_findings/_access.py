@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
-from .._base._command import Command
+from .._base._command import Command, PlaybookCommand
+from .._base._request import Request
 from ._entry import DEPLOY, DIAGNOSE, PING, SHOW_LOG, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
@@ -58,7 +59,7 @@ CAUSES: dict[Cause, Entry] = {
         "If it is terminated, confirm that with `p2p_gone`, which sets `status: terminated` in the hosts file.",
         "A run can refuse to retire a voter; see docs/routine.md#retire-a-machine. If the machine is still rented, "
         "see UNREACHABLE.",
-        first=STABILIZE.with_options("-e p2p_gone=NODE"),
+        first=STABILIZE.with_variables(p2p_gone=["NODE"]),
     ),
     "OBSERVATION_INVALID.malformed": Entry(
         "high",
@@ -140,7 +141,7 @@ CAUSES: dict[Cause, Entry] = {
         "Runs are paused and change nothing",
         "When the pause is no longer needed, resume the runs or remove `p2p_paused`.",
         "`p2p_paused` is set, or `resume` did not reach a voter. The evidence shows which.",
-        first=Command("ansible-playbook ringrift.p2p.resume", "has_preview"),
+        first=PlaybookCommand(Request("resume")),
     ),
     "MAINTENANCE.by_setting": Entry(
         "info",

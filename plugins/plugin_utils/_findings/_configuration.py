@@ -128,7 +128,7 @@ CAUSES: dict[Cause, Entry] = {
         "report this do not correct your file, and RingRift's orchestrators keep theirs unless you use `p2p_gone`, "
         "`recover` or `rollback`.",
         "Link the inventory to the file that RingRift edits, instead of keeping a copy.",
-        first=FETCH_HOSTS_FILE.with_options("-l <voter>"),
+        first=FETCH_HOSTS_FILE.limited_to("<voter>"),
     ),
     "HOSTS_FILE_OLDER.than_workers": Entry(
         "high",
@@ -164,7 +164,7 @@ CAUSES: dict[Cause, Entry] = {
         "The node's code is a mix of two commits",
         "Update the node, even to the commit that it has. That replaces these files and restarts the orchestrator. "
         "Don't commit them, because that would revert newer work.",
-        first=UPDATE.with_options("-e orchestrator_revision=<commit>"),
+        first=UPDATE.with_variables(orchestrator_revision="<commit>"),
     ),
     "CHECKOUT_DIFFERS.edited": Entry(
         "low",

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
-from .._base._command import Command, Effect
+from .._base._command import Command, Effect, PlaybookCommand
+from .._base._request import Request
 
 # An `info` finding needs no repair, and never fails a run or a script.
 Severity = t.Literal["critical", "high", "medium", "low", "info"]
@@ -16,22 +17,22 @@ SEVERE: tuple[Severity, ...] = ("critical", "high")
 # The stages of a run that can repair a finding. `overlay` starts Tailscale.
 Stage = t.Literal["hosts file", "configure", "restart", "overlay", "leader", "models"]
 
-STABILIZE = Command("ansible-playbook ringrift.p2p.stabilize", "has_preview")
-STABILIZE_NODE = STABILIZE.with_options("-l NODE")
-RESTART_NODE = Command("ansible-playbook ringrift.p2p.restart -l NODE", "has_preview")
-SETUP = Command("ansible-playbook ringrift.p2p.setup", "has_preview")
-UNINSTALL = Command("ansible-playbook ringrift.p2p.uninstall", "has_preview")
-DIAGNOSE = Command("ansible-playbook ringrift.p2p.diagnose", "reads")
-PROTECT = Command("ansible-playbook ringrift.p2p.protect", "has_preview")
-FETCH_HOSTS_FILE = Command("ansible-playbook ringrift.p2p.fetch_hosts_file", "has_preview")
-RECOVER = Command("ansible-playbook ringrift.p2p.recover", "has_preview")
-ROLLBACK = Command("ansible-playbook ringrift.p2p.rollback", "has_preview")
-DEPLOY = STABILIZE_NODE.with_options("-e orchestrator_source=git -e orchestrator_repository=<url>")
+STABILIZE = PlaybookCommand(Request("stabilize"))
+STABILIZE_NODE = STABILIZE.limited_to("NODE")
+RESTART_NODE = PlaybookCommand(Request("restart", ("NODE",)))
+SETUP = PlaybookCommand(Request("setup"))
+UNINSTALL = PlaybookCommand(Request("uninstall"))
+DIAGNOSE = PlaybookCommand(Request("diagnose"))
+PROTECT = PlaybookCommand(Request("protect"))
+FETCH_HOSTS_FILE = PlaybookCommand(Request("fetch_hosts_file"))
+RECOVER = PlaybookCommand(Request("recover"))
+ROLLBACK = PlaybookCommand(Request("rollback"))
+DEPLOY = STABILIZE_NODE.with_variables(orchestrator_source="git", orchestrator_repository="<url>")
 PING = Command("ansible NODE -m ping -vvv", "reads")
 PREVIEW = STABILIZE.previewed()
-PROTECT_BY_RESTART = STABILIZE_NODE.with_options("-e p2p_protect_by_restart=true")
-UPDATE_ALL = Command("ansible-playbook ringrift.p2p.update", "has_preview")
-UPDATE = UPDATE_ALL.with_options("-l NODE")
+PROTECT_BY_RESTART = STABILIZE_NODE.with_variables(p2p_protect_by_restart="true")
+UPDATE_ALL = PlaybookCommand(Request("update"))
+UPDATE = UPDATE_ALL.limited_to("NODE")
 
 
 class Entry(t.NamedTuple):

@@ -13,8 +13,9 @@ import shlex
 import typing as t
 
 from .._base import _text
-from .._base._command import Command, Effect
+from .._base._command import Command, Effect, PlaybookCommand
 from .._base._failure_causes import FailureCause
+from .._base._request import Request, StoredRequest
 from ._advice import HINTS, OBSTACLES, Hint, ObstacleName
 from ._catalogue import CAUSES, SEVERITIES, Cause, Code, Severity, Stage, Trait, code_of
 
@@ -48,6 +49,7 @@ class BasicFinding(t.TypedDict):
     repair: t.Annotated[Stage | None, "the stage that repairs it; null: a person has to"]
     first: t.NotRequired[t.Annotated[str | None, "the first command to run, if it is not the usual one"]]
     first_effect: t.NotRequired[t.Annotated[Effect, "what `first` does; has_preview: it changes, except with --check"]]
+    first_request: t.NotRequired[t.Annotated[StoredRequest, "what `first` requests, if it runs a playbook"]]
     headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
     obstacle: t.NotRequired[t.Annotated[ObstacleName, "why runs do not repair it, or why its remedy is another one"]]
     dead_leader: t.NotRequired[t.Annotated[str, "the leader that is down"]]
@@ -118,11 +120,17 @@ def with_command(finding: Finding, first: Command | None) -> Finding:
         return finding
     # It may contain a node's paths and names. A pasted tab would make the shell complete a word.
     printable = _text.printable(str(first), lines=False).replace("\t", "\\t")
-    return {**finding, "first": printable, "first_effect": first.effect}
+    changed: Finding = {**finding, "first": printable, "first_effect": first.effect}
+    changed.pop("first_request", None)
+    if isinstance(first, PlaybookCommand):
+        changed["first_request"] = first.request.stored()
+    return changed
 
 
 def command_of(finding: BasicFinding) -> Command:
     """Return the first command of a finding, with NODE for its node. Earlier releases have stored no effect."""
+    if "first_request" in finding:
+        return PlaybookCommand(Request.from_stored(finding["first_request"]))
     own = finding.get("first")
     return Command(own, finding.get("first_effect", "changes")) if own else CAUSES[finding["cause_name"]].first
 
@@ -196,7 +204,14 @@ def first_command(findings: t.Sequence[BasicFinding]) -> Command:
 
 def on_nodes(command: Command, nodes: t.Sequence[str]) -> Command:
     """Return the command with these nodes in place of NODE."""
-    return Command(with_node_names(command, nodes), command.effect)
+    if not isinstance(command, PlaybookCommand):
+        return Command(with_node_names(command, nodes), command.effect)
+    request, names = command.request, tuple(nodes) or ("<node>",)
+    if request.nodes == ("NODE",):
+        request = request._replace(nodes=names)
+    if request.gone == ("NODE",):
+        request = request._replace(gone=names)
+    return PlaybookCommand(request)
 
 
 def with_node_names(text: str, nodes: t.Sequence[str]) -> str:

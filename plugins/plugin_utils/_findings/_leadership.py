@@ -91,7 +91,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "The leader is down",
         "Start the orchestrator on <leader>. If you can't, make another node the leader with `<failover>`.",
-        first=STABILIZE.with_options("-e p2p_leader=<node>"),
+        first=STABILIZE.with_variables(p2p_leader="<node>"),
         headline="The leader <leader> is down.",
         fails_run=True,
     ),
@@ -138,7 +138,7 @@ CAUSES: dict[Cause, Entry] = {
         "The preferred leader is running but does not lead",
         "Restart <leader> with its name as `preferred_leader` in its own hosts file, or choose another leader. For a "
         "Mac, run the command there.",
-        first=STABILIZE.with_options("-e p2p_leader=<node>"),
+        first=STABILIZE.with_variables(p2p_leader="<node>"),
         headline="The preferred leader <leader> is running but does not lead.",
         fails_run=True,
     ),
@@ -195,7 +195,7 @@ CAUSES: dict[Cause, Entry] = {
         "`orchestrator_reset_leader`.",
         "Something may set the flag again. Check `preferred_leader` in the node's own hosts file.",
         repair="leader",
-        first=STABILIZE_NODE.with_options("-e orchestrator_reset_leader=true"),
+        first=STABILIZE_NODE.with_variables(orchestrator_reset_leader="true"),
     ),
     "LEADER_FORCED.by_requests": Entry(
         "medium",
@@ -236,7 +236,7 @@ CAUSES: dict[Cause, Entry] = {
     "LEADER_NOT_VOTER.unfit": _NOT_VOTER._replace(
         summary="The leader can't become a voter, so followers keep dropping it and lose reports of trainings",
         remedy="Make a voter the leader instead of <leader>.",
-        first=STABILIZE.with_options("-e p2p_leader=<voter>"),
+        first=STABILIZE.with_variables(p2p_leader="<voter>"),
     ),
     "LEADER_WITHOUT_STANDBY": Entry(
         "info",

@@ -154,7 +154,7 @@ CAUSES: dict[Cause, Entry] = {
         "It is also reported if all relays are at one provider. Rent a node with a public address, at another provider "
         "in that case, and mark it `relay_capable: true`. If the evidence lists relays with too many clients, give "
         "some clients another `relay_primary` in the hosts file.",
-        first=STABILIZE.with_options("-e p2p_add_relays=true"),
+        first=STABILIZE.with_variables(p2p_add_relays="true"),
     ),
     "PORT_CLOSED.firewall": Entry(
         "high",
@@ -192,7 +192,7 @@ CAUSES: dict[Cause, Entry] = {
         "Follow the instruction in the evidence.",
         "The orchestrator's port may be open to everyone. A container with a public address keeps this finding while "
         "the setting is on.",
-        first=STABILIZE_NODE.with_options("-e orchestrator_firewall=true"),
+        first=STABILIZE_NODE.with_variables(orchestrator_firewall="true"),
     ),
     "TOKEN_MISMATCH.differs": _TOKEN_DIFFERS,
     "TOKEN_MISMATCH.leader_requires": _TOKEN_DIFFERS._replace(

@@ -194,7 +194,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "The orchestrator keeps crashing since a run changed its code or settings",
         "Roll that run back. The plan lists all that this undoes. Fix the <change> before you try again.",
-        first=ROLLBACK.with_options("-e p2p_run=<run>"),
+        first=ROLLBACK.with_variables(p2p_run="<run>"),
         headline="Orchestrators keep crashing since the run <run> changed their <change>.",
         fails_run=True,
     ),

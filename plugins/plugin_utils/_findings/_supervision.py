@@ -56,7 +56,7 @@ CAUSES: dict[Cause, Entry] = {
         "disable it permanently, remove it or set `orchestrator_disable_rivals`, which can cause a restart.",
         "Runs leave a watchdog on which jobs depend.",
         repair="configure",
-        first=STABILIZE_NODE.with_options("-e orchestrator_disable_rivals=true"),
+        first=STABILIZE_NODE.with_variables(orchestrator_disable_rivals="true"),
     ),
     "RIVAL_MANAGER.user_unit": Entry(
         "high",
@@ -86,7 +86,7 @@ CAUSES: dict[Cause, Entry] = {
         "The leader can restart other orchestrators over SSH, even during a run",
         "Set `orchestrator_remote_healers: false` in group_vars, and run `protect`. Nothing restarts; it takes effect "
         "when the leader next starts.",
-        first=PROTECT.with_options("-e orchestrator_remote_healers=false"),
+        first=PROTECT.with_variables(orchestrator_remote_healers="false"),
     ),
     "REMOTE_HEALER.no_switch": Entry(
         "info",

@@ -5,12 +5,11 @@
 
 from __future__ import annotations
 
-import re
-import shlex
 import typing as t
 
 from .._base import _command, _providers, _text
-from .._base._command import NO_COMMAND, Command
+from .._base._command import NO_COMMAND, Command, PlaybookCommand
+from .._base._request import Request, option
 from .._base._settings import TASKS
 from .._findings import _catalogue
 from .._findings._catalogue import Trait
@@ -22,7 +21,6 @@ from ._webhook import URL_FILE
 
 # Repairs that need no node to be configured or restarted.
 REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader", "models")
-KEEP_TRAININGS = "-e p2p_busy=keep_trainings"
 _MAY_RESTART_HEALTHY_NODES = (
     "p2p_force_restart",
     "p2p_protect_by_restart",
@@ -33,8 +31,8 @@ _SPLIT: tuple[_catalogue.Code, ...] = ("LEADER_DISAGREEMENT", "LEADER_FORCED", "
 # These explain no missing node and block no repair, so they never displace the step for one.
 _STANDING_RISKS: tuple[_catalogue.Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN")
 _OUTDATED_LEADER: tuple[_catalogue.Cause, ...] = ("REVISION_SKEW.leader_differs", "REVISION_SKEW.only_leader_is_old")
-# An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
-_LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
+# Like the variables of Ansible's connection, these say where the cluster is.
+_LOCATING_SETTINGS = ("p2p_hosts_file", "p2p_reports_directory")
 
 
 class NextStep(t.NamedTuple):
@@ -51,11 +49,11 @@ class NextStep(t.NamedTuple):
 SETUP_STEPS: dict[SetupStep, NextStep] = {
     "chat": NextStep(
         f"Create an incoming webhook in your chat, and save its URL in {URL_FILE}. Then schedule the check",
-        _request.Request("schedule").command,
+        PlaybookCommand(Request("schedule")),
         True,
     ),
     "schedule": NextStep(
-        "Schedule the check, so that your chat hears of problems", _request.Request("schedule").command
+        "Schedule the check, so that your chat hears of problems", PlaybookCommand(Request("schedule"))
     ),
 }
 
@@ -83,46 +81,50 @@ def undo_command(run: ReportedRun) -> str | None:
     has_changes = run.get("lasting") or run.get("hosts_file") or run.get("first_run") or run.get("previous_code")
     if not has_changes or run["check_mode"] or run["rollback"]:
         return None
-    return for_same_cluster(_request.undo(run).command, run)
+    return for_same_cluster(PlaybookCommand(_request.undo(run)), run)
 
 
 def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     """Return the step so that its run does not wait for self-play, which never ends on a GPU worker."""
-    request = _request.of_command(step.command)
-    if request is None or request.playbook not in (*TASKS, "stabilize", "rollback"):
+    if not isinstance(step.command, PlaybookCommand):
         return step
-    policy = request.value_of("p2p_busy") or report["run"].get("stored_busy") or "keep_trainings"
+    request = step.command.request
+    if request.task not in (*TASKS, "stabilize", "rollback"):
+        return step
+    policy = request.busy or report["run"].get("stored_busy") or "keep_trainings"
     nodes = _selfplay_in_the_way(request, report) if policy != "restart" else []
     remaining = [] if report["run"]["check_mode"] or not step.continues else _result.remaining(report)
     nodes = [name for name in nodes if name in remaining or not remaining]
     if not nodes:
         return step
-    command = step.command if policy == "keep_trainings" else _without_busy(step.command).with_options(KEEP_TRAININGS)
+    if policy != "keep_trainings":
+        # A saved plan only holds for one value of `p2p_busy`.
+        request = request._replace(busy="keep_trainings", plan="")
     cost = f"A restart gives up the self-play games in progress on {_text.join_names(nodes, 3)}"
-    return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
+    return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=PlaybookCommand(request))
 
 
-def _selfplay_in_the_way(request: _request.Request, report: Report) -> list[str]:
+def _selfplay_in_the_way(request: Request, report: Report) -> list[str]:
     """Return the nodes that a request would restart, and on which that would kill only self-play."""
-    nodes, limit = report["run"].get("selfplay", []), request.limit.split(",") if request.limit else []
-    if limit and report["after"]["nodes"].keys() >= set(limit):
-        nodes = [name for name in nodes if name in limit]
-    if request.playbook not in ("stabilize", "setup") or any(map(request.has, _MAY_RESTART_HEALTHY_NODES)):
+    nodes = report["run"].get("selfplay", [])
+    if request.nodes and report["after"]["nodes"].keys() >= set(request.nodes):
+        nodes = [name for name in nodes if name in request.nodes]
+    if request.task not in ("stabilize", "setup") or dict(request.variables).keys() & _MAY_RESTART_HEALTHY_NODES:
         return nodes
-    return [name for name in nodes if name in report["work"]["restart"] or name == request.value_of("p2p_leader")]
-
-
-def _without_busy(command: Command) -> Command:
-    """Return a command without `p2p_busy`, and without a saved plan, which only holds for one value of it."""
-    return Command(re.sub(r" -e (p2p_busy=\S+|p2p_plan=\S+|'p2p_plan=[^']+')", "", command), command.effect)
+    return [name for name in nodes if name in report["work"]["restart"] or name == request.leader]
 
 
 def for_same_cluster(command: Command, run: ReportedRun) -> Command:
     """Return an Ansible command with the options that it needs to reach this run's nodes and to find its reports."""
-    options = [f"-e {shlex.quote(option)}" for option in run.get("options", ()) if _LOCATES_CLUSTER.match(option)]
-    missing = [option for option in options if f" {option} " not in f"{command} "]
+    own = dict(command.request.variables) if isinstance(command, PlaybookCommand) else {}
+    missing = [option(name, value) for name, value in _locating_variables(run) if name not in own]
     line = _request.respelled(command, run.get("playbook_folder"))
     return Command(" ".join([line, *missing, run.get("given", "")]).strip(), command.effect)
+
+
+def _locating_variables(run: ReportedRun) -> list[tuple[str, object]]:
+    variables = _request.of(run).variables
+    return [(name, value) for name, value in variables if name.startswith("ansible_") or name in _LOCATING_SETTINGS]
 
 
 def _is_repetition(step: NextStep, report: Report) -> bool:
@@ -131,22 +133,25 @@ def _is_repetition(step: NextStep, report: Report) -> bool:
     has_progressed = run.get("lasting") or report["after"]["connected"] > report["before"]["connected"]
     has_continued = "waited" in run and report["changes"]
     has_undone = run["rollback"] and report["changes"] and not report["stopped"]
-    if step.waits or run["check_mode"] or has_progressed or has_continued or has_undone or not step.command:
+    if step.waits or run["check_mode"] or has_progressed or has_continued or has_undone:
         return False
-    return step.command in (rerun_command({**run, "options": []}), rerun_command(run), _request.of(run).command)
+    remainder = _request.remainder(run)
+    same = (_request.of(run), remainder, remainder._replace(variables=(), busy="", busy_wait=""))
+    return isinstance(step.command, PlaybookCommand) and step.command.request in same
 
 
 def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     """Return the step after a run that has reached its goal."""
     run, missing = report["run"], missing_nodes(report["after"])
+    request = _request.of(run)
     is_done = not (run["diagnose_only"] or run["check_mode"] or run["rollback"])
     # These finish what the run has begun.
     refused = next((group for group in findings.manual if group["cause_name"] == "NO_WORK.refused"), None)
     if is_done and refused:
         return _manual_step(refused)
     if is_done and run["limit"] and "update" in _goals(run) and run["progress"].get("others", True):
-        return _continuation("Update the other nodes", _unlimited_command(run))
-    if is_done and run.get("leader") and missing and _are_unmanaged(missing, report):
+        return _continuation("Update the other nodes", _unlimited(run))
+    if is_done and request.leader and missing and _are_unmanaged(missing, report):
         returns = f"When {_text.compact_names(missing)} starts again, it will act as a second leader"
         return NextStep(
             f"{returns}. Check the cluster then, which prints the command for it", _catalogue.DIAGNOSE, True
@@ -154,7 +159,7 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     if missing and (run["limit"] or not run["diagnose_only"]) and not _are_unmanaged(missing, report):
         return NextStep("Check the other nodes", _catalogue.DIAGNOSE)
     severe = [group for group in findings.manual if group["severity"] in _catalogue.SEVERE]
-    if run.get("task") == "uninstall" and not run["check_mode"]:
+    if request.task == "uninstall" and not run["check_mode"]:
         return NextStep("nothing")
     has_moved_nodes = (run["rollback"] or "update" in _goals(run)) and not (run["check_mode"] or run["diagnose_only"])
     if has_moved_nodes and findings.outdated_leader and not severe:
@@ -168,7 +173,7 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     if manual and (missing or _verdict.of_report(report) == "degraded"):
         return _manual_step(manual[0])
     if missing:
-        start = _request.Request("restart", missing[0]).command
+        start = _catalogue.RESTART_NODE.limited_to(missing[0])
         return NextStep(
             f"Only a run on {_text.compact_names(missing)} itself can start its orchestrator. Run `{start}` there, "
             "which gives it its present role, or set `status: offline` for it."
@@ -177,14 +182,14 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
 
 
 def _outdated_leader_step(group: FindingGroup) -> NextStep:
-    if _request.of_command(group["first"]) is None:
+    if not isinstance(group["first"], PlaybookCommand):
         return _manual_step(group)
     name = _text.join_names(group["nodes"])
     return NextStep(f"The leader {name} is not on the nodes' commit. Run this on {name}", group["first"])
 
 
-def _continuation(why: str, command: Command, waits: bool = False) -> NextStep:
-    return NextStep(why, command, waits, continues=True)
+def _continuation(why: str, request: Request, waits: bool = False) -> NextStep:
+    return NextStep(why, PlaybookCommand(request), waits, continues=True)
 
 
 def _goals(run: ReportedRun) -> list[Goal]:
@@ -196,29 +201,29 @@ def _waiting_step(report: Report, names: list[str]) -> NextStep:
     run, nodes = report["run"], _text.join_names(_result.remaining(report, "jobs") or names, 3)
     request = _request.as_task(_request.remainder(run), run)
     if run.get("busy") != "keep_trainings" and set(names).intersection(run.get("selfplay", ())):
-        return _continuation("Finish the run on the skipped nodes", request.command)
+        return _continuation("Finish the run on the skipped nodes", request)
     if not _result.remaining(report, "jobs") and "progress" in run:
         return _held_step(run, request)
     kept = [name for name in _result.remaining(report, "jobs") if report["after"]["nodes"][name].get("keeps_jobs")]
-    if "waited" in run and not run["wait_stopped"] and kept and request.playbook != "uninstall":
+    if "waited" in run and not run["wait_stopped"] and kept and request.task != "uninstall":
         why = (
             f"The wait has reached its limit. To restart {_text.join_names(kept, 3)} anyway, run this. The keeper "
             "holds the trainings, but their models stay on these nodes, and a gauntlet ends"
         )
-        request = request._replace(limit=",".join(kept)).with_options(p2p_busy="restart", p2p_busy_wait=None)
-        return _continuation(why, request.command, True)
-    if request.playbook not in TASKS:
-        return _continuation(f"Run this again when the jobs on {nodes} have finished", request.command, True)
+        request = request._replace(nodes=tuple(kept), busy="restart", busy_wait="")
+        return _continuation(why, request, True)
+    if request.task not in TASKS:
+        return _continuation(f"Run this again when the jobs on {nodes} have finished", request, True)
     why = f"Continue as the jobs on {nodes} finish. This can take hours"
     why = f"If you still want it after that: {why[0].lower()}{why[1:]}" if run.get("wait_stopped") else why
-    return _continuation(why, request.with_options(p2p_busy_wait=_request.LONG_WAIT).command, True)
+    return _continuation(why, request._replace(busy_wait=_request.LONG_WAIT), True)
 
 
-def _held_step(run: ReportedRun, request: _request.Request) -> NextStep:
+def _held_step(run: ReportedRun, request: Request) -> NextStep:
     """Return the step for voters that wait until other nodes have tried the commit."""
     if run["limit"] and run["progress"].get("others"):
-        return _continuation("Update all nodes, so that a worker goes first", request._replace(limit="").command, True)
-    return _continuation("Run this again when the commit has had its trial", request.command, True)
+        return _continuation("Update all nodes, so that a worker goes first", request._replace(nodes=()), True)
+    return _continuation("Run this again when the commit has had its trial", request, True)
 
 
 def _blocked_step(report: Report) -> NextStep | None:
@@ -232,7 +237,7 @@ def _blocked_step(report: Report) -> NextStep | None:
     ):
         return None
     action = "End the maintenance of" if names == _result.remaining(report, "maintenance") else "Resolve the reason for"
-    return _continuation(f"{action} {_text.join_names(names, 3)}, then finish the request", rerun_command(run), True)
+    return _rerun(f"{action} {_text.join_names(names, 3)}, then finish the request", run, True)
 
 
 def _are_unmanaged(names: t.Iterable[str], report: Report) -> bool:
@@ -255,19 +260,20 @@ def _split_step(report: Report, findings: _OpenFindings) -> NextStep:
 def _choose_step(report: Report) -> NextStep:
     """Return the step for the first condition that holds. The most urgent conditions come first."""
     run, after, findings = report["run"], report["after"], _OpenFindings(report)
+    request = _request.of(run)
     if run.get("plan_moved"):
-        return _continuation("Make a new plan", _new_plan_command(run))
+        return _new_plan_step(run)
     if run.get("other_run"):
-        return _continuation(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run), True)
+        return _rerun(f"Wait for {run['other_run']} to finish, then run this again", run, True)
     if findings.has("PAUSED"):
         # This blocks every run, and only the person who has set it may end it.
         why = "Runs are paused. Ask whoever paused them to end the pause, then check again"
         return NextStep(why, _catalogue.DIAGNOSE, True)
     older_file = findings.has("HOSTS_FILE_OLDER") and (
-        findings.outage() or findings.is_split or run.get("leader") or run.get("gone") or run.get("refusal")
+        findings.outage() or findings.is_split or request.leader or request.gone or run.get("refusal")
     )
     # The Mac's restart brings the voters' file with it.
-    is_mac_restart = findings.second_mac and run.get("task") == "restart" and not run.get("leader")
+    is_mac_restart = findings.second_mac and request.task == "restart" and not request.leader
     if older_file and not is_mac_restart:
         # A run that must edit the hosts file is refused until then.
         return _split_step(report, findings) if findings.second_mac else findings.step_of("HOSTS_FILE_OLDER")
@@ -275,18 +281,25 @@ def _choose_step(report: Report) -> NextStep:
         why, *command = run["required_step"]
         # Advice without a command is about this request.
         if not command:
-            return _continuation(why, _same_command(run), True)
+            return (_preview_again if run["check_mode"] else _rerun)(why, run, True)
         return NextStep(why, _command.of_required_step(run["required_step"]))
     is_request = (
-        _goals(run) or run.get("options") or run.get("leader") or run["rollback"] or run.get("kind") == "update"
+        _goals(run)
+        or request.variables
+        or request.leader
+        or request.revision
+        or request.busy
+        or request.busy_wait
+        or run.get("kind") == "update"
+        or run["rollback"]
     )
-    is_preview = run["check_mode"] and not (run["diagnose_only"] or run.get("recovers") or run.get("refused"))
+    is_preview = run["check_mode"] and not (run["diagnose_only"] or request.task == "recover" or run.get("refused"))
     has_plan = report["changes"] and not (report["stopped"] or checked_none(after))
     if is_preview and (is_request or report["reached"]) and has_plan:
-        return _continuation("Make these changes", _request.of(run).command)
-    if run.get("leader") in _result.remaining(report, "jobs") and not after["leader_agreed"]:
+        return _continuation("Make these changes", _request.after_preview(run))
+    if request.leader in _result.remaining(report, "jobs") and not after["leader_agreed"]:
         why = f"{run['leader']} can't take over without losing its jobs. To give them up, run this"
-        return _continuation(why, _request.remainder(run).with_options(p2p_busy="restart").command)
+        return _continuation(why, _request.remainder(run)._replace(busy="restart"))
     outage = findings.outage()
     if outage:
         return _manual_step(outage)
@@ -304,7 +317,7 @@ def _choose_step(report: Report) -> NextStep:
     if report["reached"]:
         if not after["leader_agreed"] and not run["rollback"]:
             why = "Repair the other workers, then the voters"
-            return _continuation(why, _unlimited_command(run))
+            return _continuation(why, _unlimited(run))
         if findings.has("NOT_STARTED"):
             return findings.step_of("NOT_STARTED")
         return _after_success(report, findings)
@@ -318,38 +331,39 @@ def _choose_step(report: Report) -> NextStep:
     if run.get("refused") and findings.has("QUORUM_UNKNOWN") and findings.has("UNREACHABLE"):
         return findings.step_of("UNREACHABLE")
     # Repeating `protect` would skip the same nodes again.
-    if run.get("protects") and findings.protected_by_run and not findings.protected_in_place:
+    if request.task == "protect" and findings.protected_by_run and not findings.protected_in_place:
         return findings.protection_step()
     if run["check_mode"]:
         if run.get("refused") or (report["stopped"] and not report["changes"]):
-            return _continuation("Fix the problems above, then check again", _preview_command(run))
-        if run.get("recovers"):
-            return _continuation("If you accept what may be lost, run", _request.of(run).command)
+            return _preview_again("Fix the problems above, then check again", run)
+        if request.task == "recover":
+            return _continuation("If you accept what may be lost, run", _request.after_preview(run))
     if run.get("refused"):
-        return _continuation("Fix the problems above, then run this again", rerun_command(run))
+        return _rerun("Fix the problems above, then run this again", run)
     if (run["diagnose_only"] or run["check_mode"]) and findings.has_work and findings.repairable:
         blocker = findings.blocking_repair(is_preview)
         return (
             _manual_step(findings.cause_of(blocker))
             if blocker
-            else _continuation("Repair the cluster", _request.of({**run, "diagnose_only": False}).command)
+            else _continuation("Repair the cluster", _request.after_preview(run))
         )
     # Either the run has tried a repair, or there was nothing that it could do.
     worst = findings.worst()
     if worst:
         return _manual_step(findings.cause_of(worst))
     if findings.has("STARTING") and not findings.has_work:
-        return _continuation(
-            "Some nodes are still starting. Check again in a few minutes",
-            _preview_command(run) if run["check_mode"] else rerun_command({**run, "diagnose_only": True}),
-            True,
-        )
+        why = "Some nodes are still starting. Check again in a few minutes"
+        if run["check_mode"]:
+            return _preview_again(why, run, True)
+        return _continuation(why, Request("diagnose", request.nodes, variables=request.variables), True)
     # A repeat with the same tags would leave the same work undone.
-    if run.get("tag_options") and not report["stopped"]:
-        return _continuation("To finish the remaining work, run without the tags", _untagged_command(run))
+    if request.tag_options and not report["stopped"]:
+        return _continuation(
+            "To finish the remaining work, run without the tags", _request.remainder(run)._replace(tag_options=())
+        )
     if _result.status(report) == "done":
         return NextStep("Repair the cluster", _catalogue.STABILIZE)
-    return _continuation("Fix the problems above, then run this again to finish the remaining work", rerun_command(run))
+    return _rerun("Fix the problems above, then run this again to finish the remaining work", run)
 
 
 class _OpenFindings:
@@ -450,27 +464,22 @@ def _manual_step(group: FindingGroup) -> NextStep:
     return NextStep(f"{group['cause_name']}{where}: {_text.one_line(group['remedy'])}", group["first"], group["waits"])
 
 
-def rerun_command(run: ReportedRun) -> Command:
-    """Return the command that does what a run has left to do, without check mode."""
-    return _request.remainder(run).command
+def _rerun(why: str, run: ReportedRun, waits: bool = False) -> NextStep:
+    """Return the step that does what a run has left to do, without check mode."""
+    return _continuation(why, _request.remainder(run), waits)
 
 
-def _same_command(run: ReportedRun) -> Command:
-    return _preview_command(run) if run["check_mode"] else rerun_command(run)
+def _preview_again(why: str, run: ReportedRun, waits: bool = False) -> NextStep:
+    return NextStep(why, PlaybookCommand(_request.remainder(run)).previewed(), waits, continues=True)
 
 
-def _new_plan_command(run: ReportedRun) -> Command:
-    return _preview_command(run) if "task" in run else _request.remainder(run)._replace(playbook="plan").command
+def _new_plan_step(run: ReportedRun) -> NextStep:
+    request = _request.remainder(run)
+    if request.task == "stabilize" or request.only_diagnoses:
+        return _continuation("Make a new plan", request._replace(task="plan"))
+    return _preview_again("Make a new plan", run)
 
 
-def _unlimited_command(run: ReportedRun) -> Command:
-    request = _request.remainder(run).without_restart()._replace(limit="")
-    return (request if request.playbook in TASKS else request._replace(playbook="stabilize")).command
-
-
-def _untagged_command(run: ReportedRun) -> Command:
-    return _request.remainder(run)._replace(tag_options=()).command
-
-
-def _preview_command(run: ReportedRun) -> Command:
-    return Command(f"{rerun_command(run)} --check --diff", "reads")
+def _unlimited(run: ReportedRun) -> Request:
+    request = _request.without_restart(_request.remainder(run))._replace(nodes=())
+    return request if request.task in TASKS else request._replace(task="stabilize")

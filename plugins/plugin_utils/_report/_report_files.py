@@ -17,7 +17,7 @@ from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
 from .._findings._catalogue import Trait
-from . import _headline, _history, _next_step, _page, _report, _result, _screen, _verdict
+from . import _headline, _history, _next_step, _page, _report, _request, _result, _screen, _verdict
 from ._types import ClusterSnapshot, EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
 from .record import _record
 
@@ -150,7 +150,8 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
 
 def commit_of(run: ReportedRun) -> str:
     """Return the field `commit` of `ChangingRun`."""
-    is_update = "progress" in run and not (run.get("leader") or run.get("gone") or run["rollback"])
+    request = _request.of(run)
+    is_update = "progress" in run and not (request.leader or request.gone or request.rolls_back)
     return run["progress"].get("commit", "") if is_update else ""
 
 
@@ -172,12 +173,11 @@ def _returns_without_files(finding: ReportedFinding) -> bool:
 
 def _kind_of(run: ReportedRun) -> str:
     """Return what a run was for. Earlier releases only recorded the playbook and its options."""
+    request = _request.of(run)
     kinds = {
-        "change of leader": run.get("leader"),
-        "protect": run.get("protects"),
-        "recover": run.get("recovers"),
-        f"retirement of {run.get('gone')}": run.get("gone"),
-        "rotate": run.get("rotates"),
+        "change of leader": request.leader,
+        request.task: request.task in ("protect", "recover", "rotate"),
+        f"retirement of {','.join(request.gone)}": request.gone,
     }
     return next((kind for kind, applies in kinds.items() if applies), run.get("kind", "stabilize"))
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from .._base import _text
+from .._base._settings import TASKS
 from . import _request, _snapshot
 from ._types import Goal, Progress, RemainingReason, Report, ResultStatus
 
@@ -31,9 +32,10 @@ def status(report: Report) -> ResultStatus:
         return "checked" if run["diagnose_only"] else "preview"
     has_remaining = "progress" in run and run["progress"]["remaining"]
     # A task also repairs its nodes, but only `setup` is asked to.
-    includes_repair = run.get("task", "setup") == "setup"
+    task = _request.of(run).task
+    includes_repair = task == "setup" or task not in TASKS
     # A removal may bring back a fault that no check could foresee.
-    if run.get("task") == "uninstall" and report["before"]["leader_agreed"] and not report["after"]["leader_agreed"]:
+    if task == "uninstall" and report["before"]["leader_agreed"] and not report["after"]["leader_agreed"]:
         return "unfinished"
     return "unfinished" if has_remaining or (includes_repair and not report["reached"]) else "done"
 
@@ -53,14 +55,14 @@ def sentence(report: Report) -> str:
         return ""
     if run["check_mode"]:
         return "The run could not complete." if outcome == "failed" else "This was a preview, so nothing was changed."
-    progress = run.get("progress")
+    request, progress = _request.of(run), run.get("progress")
     goal = progress["goals"][0] if progress and progress["goals"] else None
-    subject = "The set-up" if run.get("task") == "setup" else _NOUNS[goal] if goal else "The repair"
-    subject = "The change of leader" if run.get("leader") else subject
+    subject = "The set-up" if request.task == "setup" else _NOUNS[goal] if goal else "The repair"
+    subject = "The change of leader" if request.leader else subject
     if outcome == "done" and not report["changes"] and goal in (None, "rollback"):
         return "There was nothing to roll back." if run["rollback"] else "The run had nothing to do."
     state = {"done": "is done", "failed": "has failed"}.get(outcome, "is not finished")
-    count = _count(goal, progress) if progress and goal and not run.get("leader") else ""
+    count = _count(goal, progress) if progress and goal and not request.leader else ""
     names = _text.compact_names(remaining(report)) if outcome == "unfinished" else ""
     return _text.one_line(f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}")
 

@@ -16,6 +16,7 @@ from ...module_utils._service.busy import HarmedWork, JobKind
 from ...module_utils._service.operation import ServiceControl
 from .._base._host import HostSummary
 from .._base._node_plan import NodePlan
+from .._base._request import StoredRequest
 from .._base._settings import Settings
 from .._base._task_results import RestartResult
 from .._diagnosis._activity import Activity
@@ -66,6 +67,7 @@ class RunIdentity(t.TypedDict):
 class RunSetup(ProbePlan):
     """The result of the stage `begin`."""
 
+    request: StoredRequest
     settings: Settings
     # Nodes that an earlier report saw less than `p2p_lost_after` ago.
     seen_lately: list[str]

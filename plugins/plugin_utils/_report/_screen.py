@@ -86,7 +86,7 @@ def report_lines(
     # After a run without work, the result says so.
     changes = [] if run["diagnose_only"] else _change_text.lines(report)
     changes = changes or ([] if _result.status(report) == "done" or run["diagnose_only"] else ["nothing"])
-    omits_keeper = bool(causes) if run["diagnose_only"] else has_repaired and not run.get("protects")
+    omits_keeper = bool(causes) if run["diagnose_only"] else has_repaired and _request.of(run).task != "protect"
     details = {
         "minor": _causes.minor_text(minor),
         "24 h": _last_day.of_report(report) if run["diagnose_only"] else [],

@@ -10,6 +10,7 @@ import typing as t
 from ...module_utils._node.changes import KindOfChange
 from ...module_utils._observation.schema import ProbeName
 from .._base._changes import RunInfo
+from .._base._request import StoredRequest
 from .._base._settings import Task
 from .._diagnosis._activity import Activity
 from .._diagnosis._types import GpuCount, NodeVitals
@@ -116,32 +117,37 @@ class WaitedNode(t.TypedDict):
     free_after: t.Annotated[int | None, "the seconds until its jobs had ended; null: they had not"]
 
 
-class ReportedRun(RunInfo):
+class _RequestBefore2(t.TypedDict):
+    """Reports before 2.0.0 have these keys instead of `request`."""
+
+    task: t.NotRequired[t.Annotated[Task, "before 2.0.0"]]
+    protects: t.NotRequired[t.Annotated[bool, "before 2.0.0"]]
+    recovers: t.NotRequired[t.Annotated[bool, "before 2.0.0"]]
+    rotates: t.NotRequired[t.Annotated[bool, "before 2.0.0"]]
+    survivors: t.NotRequired[t.Annotated[str, "before 2.0.0"]]
+    gone: t.NotRequired[t.Annotated[str, "before 2.0.0"]]
+    leader: t.NotRequired[t.Annotated[str, "before 2.0.0"]]
+    options: t.NotRequired[t.Annotated[list[str], "before 2.0.0"]]
+    tag_options: t.NotRequired[t.Annotated[list[str], "before 2.0.0"]]
+
+
+class ReportedRun(RunInfo, _RequestBefore2):
+    request: t.NotRequired[StoredRequest]
     rollback: bool
     diagnose_only: bool
     plan: t.NotRequired[t.Annotated[str, "path of plan.json"]]
     plan_moved: t.NotRequired[t.Annotated[bool, "the preconditions of its saved plan had changed"]]
-    protects: t.NotRequired[bool]
-    recovers: t.NotRequired[bool]
-    rotates: t.NotRequired[bool]
     refused: t.NotRequired[t.Annotated[bool, "the run can work on none of the nodes that need it; `problems` says why"]]
     other_run: t.NotRequired[t.Annotated[str, "the other run that held the leases and blocked this one"]]
-    # Options for the command that the operator should run next.
-    survivors: t.NotRequired[str]
-    gone: t.NotRequired[str]
-    leader: t.NotRequired[str]
-    given: t.NotRequired[str]
-    options: t.NotRequired[t.Annotated[list[str], "the -e options that were typed, except secret ones"]]
-    secret_options: t.NotRequired[t.Annotated[list[str], "the names of the secret ones"]]
+    given: t.NotRequired[t.Annotated[str, "the options -i and -e @FILE"]]
+    secret_options: t.NotRequired[t.Annotated[list[str], "the secret settings after -e, which `request` omits"]]
     busy: t.NotRequired[t.Annotated[str, "the value of `p2p_busy`"]]
     selfplay: t.NotRequired[t.Annotated[list[str], "the nodes on which a restart would kill only self-play"]]
-    tag_options: t.NotRequired[list[str]]
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
     lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
     written: t.NotRequired[t.Annotated[list[str], "the nodes that got new files, even if they were reverted"]]
     kind: t.NotRequired[t.Annotated[str, "what it was for, such as `repair` or `update`"]]
     unfinished: t.NotRequired[t.Annotated[list[str], "other runs that were killed or are still running"]]
-    task: t.NotRequired[t.Annotated[Task, "the playbook, if it is that of a task"]]
     playbook_folder: t.NotRequired[t.Annotated[str, "the folder of the playbook, if its path was typed"]]
     stored_busy: t.NotRequired[t.Annotated[str, "the value of `p2p_busy`, if a file sets it"]]
     progress: t.NotRequired[Progress]
@@ -155,7 +161,7 @@ class ReportedRun(RunInfo):
     notes: t.NotRequired[t.Annotated[list[str], "what else the operator should know about the result"]]
     setup_step: t.NotRequired[t.Annotated[SetupStep, "after `setup`, the next step of the set-up"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]
-    required_step: t.NotRequired[t.Annotated[list[str], "what resolves a refusal, the command for it, and its effect"]]
+    required_step: t.NotRequired[t.Annotated[list[str], "advice on a refusal; its command, effect and request"]]
 
 
 class ReportedRestart(t.TypedDict):

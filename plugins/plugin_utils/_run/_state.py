@@ -14,6 +14,7 @@ from ansible.errors import AnsibleActionFail
 from ...module_utils._cluster.view import StabilityResult
 from .._base import _changes, _text
 from .._base._outcome import OUTCOME_VARIABLE, NodeOutcome, OutcomeStatus, Step, StepName
+from .._base._request import Request
 from .._base._task_results import (
     ArchiveResult,
     ConfigResult,
@@ -90,10 +91,11 @@ class RunState:
         self.variables_of = functools.lru_cache(maxsize=None)(variables_of)
         self._variables = variables
         self._nodes: dict[str, NodeResults] = {}
-        self.only_diagnoses = bool(variables.get("p2p_diagnose_only"))
+        # Until the stage `begin` has built the request, this is a plain repair.
+        self.request = Request.from_stored((variables.get("p2p_begun") or {}).get("request") or {})
+        self.only_diagnoses, self.rolls_back = self.request.only_diagnoses, self.request.rolls_back
+        self.recovers = self.request.task == "recover"
         self.is_check_mode = bool(variables.get("ansible_check_mode"))
-        self.rolls_back = bool(variables.get("p2p_rolling_back"))
-        self.recovers = bool(variables.get("p2p_recovering"))
         self.controller_lease: LeaseResult = variables.get("p2p_lease_taken") or {}
         self.voter_leases: list[LeaseResult] = self._loop_results("p2p_leases")
         self.voter_pauses: list[PauseResult] = self._loop_results("p2p_pauses")

@@ -4,7 +4,7 @@
 ---
 - name: Delete the collection's records on the nodes that no longer need them
   when:
-    - __p2p_task == 'uninstall'
+    - p2p_begun.request.task == 'uninstall'
     - not ansible_check_mode
   block:
     - name: Find these nodes

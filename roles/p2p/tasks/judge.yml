@@ -4,8 +4,6 @@
 ---
 - name: Find stale locks, unreachable seeds, wrong GPU roles and missing relays, and plan the repairs
   ringrift.p2p.judge:
-    rollback: "{{ p2p_rolling_back | default(false) }}"
-    recover: "{{ p2p_recovering | default(false) }}"
   run_once: true
   ignore_errors: true  # then there is no work, and the report has the reason
   register: p2p_judged

@@ -23,7 +23,7 @@
 
 - name: Finish the task
   ansible.builtin.include_tasks: finish_task.yml
-  when: __p2p_task in ['setup', 'uninstall']
+  when: p2p_begun.request.task in ['setup', 'uninstall']
 
 - name: Check the cluster, and report on all runs
   ansible.builtin.import_tasks: report.yml

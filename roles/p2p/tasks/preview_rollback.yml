@@ -6,7 +6,7 @@
   ringrift.p2p.node_config:
     state: rolled_back
     run: "{{ p2p_begun.settings.p2p_run | default(omit, true) }}"
-    retain: "{{ ['code', 'hosts_file'] if __p2p_task | default('') == 'uninstall' else [] }}"
+    retain: "{{ ['code', 'hosts_file'] if p2p_begun.request.task == 'uninstall' else [] }}"
   become: true
   check_mode: true
   diff: false

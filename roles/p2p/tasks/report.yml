@@ -4,9 +4,6 @@
 ---
 - name: Write the report
   ringrift.p2p.run_report:
-    diagnose_only: "{{ p2p_diagnose_only | default(false) }}"
-    rollback: "{{ p2p_rolling_back | default(false) }}"
-    plan: "{{ p2p_planning | default(false) }}"
   run_once: true
   register: p2p_report_written
 

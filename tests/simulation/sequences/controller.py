@@ -203,7 +203,7 @@ class Run:
 
     def _playbook(self, name, inherited):
         for play in load(f"playbooks/{name}"):
-            scope = {**inherited, **play.get("vars", {})}
+            scope = {**play.get("vars", {}), **inherited}
             if "ansible.builtin.import_playbook" in play:
                 self._playbook(play["ansible.builtin.import_playbook"], scope)
             elif play["hosts"] != "localhost:all":

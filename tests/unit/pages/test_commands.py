@@ -20,8 +20,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.tests.unit import chat
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
@@ -85,10 +85,7 @@ def _text(item: ast.expr) -> str:
 
 MESSAGES = {path: told(path) for path in sorted((ROOT / "plugins").rglob("*.py"))}
 ROLES = [path.read_text("utf-8") for path in sorted((ROOT / "roles").glob("*/tasks/*.yml"))]
-AGAIN = [
-    _next_step.rerun_command(_report.complete_run({kind: True, "limit": "NODE"}))
-    for kind in ("diagnose_only", "rollback", "none of these")
-]
+AGAIN = [Request(task, ("NODE",)).command_line() for task in ("diagnose", "rollback", "stabilize")]
 
 
 def printed() -> list[str]:

@@ -65,7 +65,7 @@ def older_hosts_file(
     if set(names).isdisjoint(cluster["voters"]):
         # New workers may share an outdated copy, which must not replace the operator's file.
         return [_findings.make("HOSTS_FILE_OLDER.than_workers", None, [evidence])]
-    command = _findings.on_nodes(_catalogue.FETCH_HOSTS_FILE.with_options("-l NODE"), names[:1])
+    command = _findings.on_nodes(_catalogue.FETCH_HOSTS_FILE.limited_to("NODE"), names[:1])
     return [_findings.make("HOSTS_FILE_OLDER.than_voters", None, [evidence], first=command)]
 
 

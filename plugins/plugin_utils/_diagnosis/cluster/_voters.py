@@ -9,7 +9,6 @@ All functions are pure.
 from __future__ import annotations
 
 import enum
-import shlex
 import typing as t
 
 from ....module_utils._cluster import guard
@@ -225,11 +224,9 @@ def _with_remedy(finding: Finding, absent: AbsentVoters, usable: t.Sequence[str]
 
 def removal_command(lost: t.Sequence[str], usable: t.Sequence[str], voters: t.Sequence[str]) -> Command:
     """Return the command that removes the lost voters, so that only the usable ones count."""
-    # The names may come from other nodes.
-    survivors, gone = shlex.quote(",".join(usable)), shlex.quote(",".join(lost))
     if 2 * len(usable) > len(voters):
-        return _catalogue.STABILIZE.with_options(f"-e p2p_gone={gone}")
-    return _catalogue.RECOVER.with_options(f"-e p2p_survivors={survivors} -e p2p_gone={gone}")
+        return _catalogue.STABILIZE.with_variables(p2p_gone=list(lost))
+    return _catalogue.RECOVER.with_variables(p2p_survivors=list(usable), p2p_gone=list(lost))
 
 
 def with_replacements(findings: t.Sequence[Finding], view: ClusterView) -> list[Finding]:

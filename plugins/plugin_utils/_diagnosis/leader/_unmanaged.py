@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import shlex
-
 from ....module_utils._starts.invocation import DEFAULT_PORT
 from ..._base._command import Command
 from ..._findings import _catalogue, _findings
@@ -25,7 +23,7 @@ from ..work import _logs
 
 def failover_command(node: str | None) -> Command:
     """Return the command that makes a node the leader."""
-    return _catalogue.STABILIZE.with_options(f"-e p2p_leader={shlex.quote(node) if node else '<node>'}")
+    return _catalogue.STABILIZE.with_variables(p2p_leader=node or "<node>")
 
 
 def find(view: ClusterView) -> list[Finding]:
@@ -144,6 +142,7 @@ def _second_leaders(leader: str, view: ClusterView) -> list[Finding]:
         if name == view.plan.get("stepping_down"):
             continue
         cause: Cause
+        command: Command
         failover = failover_command(name)
         if _mac_commands.is_mac(name, cluster):
             cause, command = "LEADER_UNMANAGED.mac", _mac_commands.restart(name)

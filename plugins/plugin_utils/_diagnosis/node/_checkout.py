@@ -22,7 +22,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     software, target = node.observation["orchestrator"], node.view.context.targets.get(node.name)
     # An update replaces those files, so CONFIG_DRIFT.update reports them then.
     if software["stale_files"] and not (target and target["revision"]):
-        repair = _catalogue.UPDATE.with_options(f"-e orchestrator_revision={str(software['revision'])[:12]}")
+        repair = _catalogue.UPDATE.with_variables(orchestrator_revision=str(software["revision"])[:12])
         yield _findings.make("CHECKOUT_DIFFERS.mixed", node.name, [describe_stale_files(software)], first=repair)
     own_files = [HOSTS_FILE_SUFFIX, *node.observation["written"]["files"]]
     edited = [name for name in software["edited_files"] if not any(_is_same_file(name, path) for path in own_files)]

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 import signal
 import statistics
 import typing as t
@@ -140,7 +139,7 @@ def _log_command(observation: Observation, crashes: t.Sequence[Exit]) -> Command
 
 
 def _rollback_command(change: LastChange) -> Command:
-    return _catalogue.ROLLBACK.with_options(f"-e p2p_run={shlex.quote(change['run'])}")
+    return _catalogue.ROLLBACK.with_variables(p2p_run=change["run"])
 
 
 def _names_of(change: LastChange) -> dict[str, str]:

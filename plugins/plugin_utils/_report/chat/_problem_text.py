@@ -155,7 +155,7 @@ def _advice(group: FindingGroup, report: Report, terminal: Terminal | None) -> l
 def _diagnosis_of(group: FindingGroup, report: Report) -> Command:
     """Return the check whose next step is about these findings, as far as a limit can achieve that."""
     needs_all_nodes = group["code"] in (Trait.NEEDS_ALL_NODES | Trait.LEADERSHIP).codes
-    limited = _findings.on_nodes(_catalogue.DIAGNOSE.with_options("-l NODE"), group["nodes"])
+    limited = _findings.on_nodes(_catalogue.DIAGNOSE.limited_to("NODE"), group["nodes"])
     can_limit = all(_resolution.is_managed(name, report) for name in group["nodes"]) and not needs_all_nodes
     is_usable = can_limit and len(limited) <= COMMAND_LENGTH and _markup.can_show_verbatim(limited)
     return _next_step.for_same_cluster(limited if is_usable else _catalogue.DIAGNOSE, report["run"])

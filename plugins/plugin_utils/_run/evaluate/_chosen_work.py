@@ -158,7 +158,7 @@ def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
 
 def _supervised_nodes(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> list[str]:
     """Return the nodes whose own supervisor the set-up replaces with the keeper. One that trains keeps it for now."""
-    if survey.settings.get("task") != "setup" or survey.inputs.final:
+    if survey.inputs.request.task != "setup" or survey.inputs.final:
         return []
     found = {item["node"] for item in diagnosis["findings"] if item["cause_name"] == "RIVAL_MANAGER.supervisor"}
     names = [name for name in survey.scope if name in found and name in nodes and nodes[name].has_keeper]

@@ -9,11 +9,10 @@ describe their work as `Effects`, and `refusals` decides from those.
 
 from __future__ import annotations
 
-import shlex
 import typing as t
 
 from ..._base import _providers
-from ..._base._command import NO_COMMAND, Command
+from ..._base._command import NO_COMMAND, Command, PlaybookCommand
 from ..._diagnosis import _mac_commands
 from ..._diagnosis._leader_log import LocalLog
 from ..._hosts_file._types import Cluster
@@ -240,8 +239,8 @@ def _why_still_leading(
         return Refusal(
             f"{name} does not respond, but a timeout does not prove that it has stopped leading.",
             f"Stop the orchestrator on {name}, and repeat the run. Only if that machine is off, run",
-            obstacles.unlimited_command.with_options(f"-e p2p_switched_off={shlex.quote(name)}")
-            if obstacles.unlimited_command
+            obstacles.unlimited_command.with_variables(p2p_switched_off=name)
+            if isinstance(obstacles.unlimited_command, PlaybookCommand)
             else NO_COMMAND,
         )
     if not _providers.is_managed(cluster["hosts"].get(name)):

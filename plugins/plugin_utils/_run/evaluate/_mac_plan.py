@@ -17,7 +17,7 @@ from ....module_utils._cluster import guard
 from ....module_utils._service import busy
 from ..._base import _text
 from ..._base._command import NO_COMMAND, Command, required_step
-from ..._base._settings import Task
+from ..._base._request import Playbook
 from ..._diagnosis import _mac_commands
 from ..._findings import _catalogue
 from ..._observation import _facts
@@ -41,7 +41,7 @@ _WORK_KEYS = ("role", "training_enabled", "selfplay_enabled")
 class MacRequest(t.NamedTuple):
     """What the operator has asked for."""
 
-    task: Task | None
+    task: Playbook
     # The Macs in the limit, and those of them without which the request is not fulfilled on any controller.
     selected: t.Sequence[str]
     named: t.Container[str]
@@ -284,7 +284,7 @@ class _Decision:
             return None
         if not (self.commit and mac.checkout):
             return obstacle("the nodes' commit is unknown")
-        update = _request.Request("update").with_options(orchestrator_revision=self.request.typed_commit).command
+        update = _catalogue.UPDATE_ALL.with_variables(orchestrator_revision=self.request.typed_commit)
         if self.request.is_alone and self.request.typed_commit not in (None, self.commit):
             return obstacle("it only gets the commit that the nodes run", "Update the nodes first", update)
         waiting = self.earlier.waiting if self.earlier else _expected_to_wait(self.run_plan)

@@ -15,7 +15,7 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _providers, _text
 from ..._base._command import required_step
 from ..._diagnosis.node import _crashes
-from ..._findings._catalogue import STABILIZE
+from ..._findings._catalogue import STABILIZE, UPDATE_ALL
 from ..._observation import _facts
 from ..._report import _request
 from ..._report._types import Remaining
@@ -43,7 +43,7 @@ def has_moved(observation: Observation) -> bool:
 def return_step(problem: str, observation: Observation) -> list[str]:
     """Return the step that brings all checkouts back to the commit that a node's process runs."""
     commit = _request.short(str(observation["orchestrator"]["running_revision"]))
-    command = _request.Request("update").with_options(orchestrator_revision=commit).command
+    command = UPDATE_ALL.with_variables(orchestrator_revision=commit)
     return required_step(f"{problem}. Return the checkouts to {commit}", command)
 
 
@@ -107,8 +107,8 @@ def _plan_commit(commit: str, due: t.Sequence[str], survey: Survey) -> Trial:
         soak = _text.format_duration(survey.settings["p2p_soak"])
         step = [f"Run this again when a worker has run {short} for {soak}"]
     else:
-        update = _request.Request("update", workers[0]).with_options(orchestrator_revision=short)
-        step = required_step(f"Try {short} on a worker first", update.command)
+        update = UPDATE_ALL.limited_to(workers[0]).with_variables(orchestrator_revision=short)
+        step = required_step(f"Try {short} on a worker first", update)
     return Trial(held=dict.fromkeys(due, why), step=step)
 
 

@@ -15,10 +15,10 @@ import typing as t
 from ....module_utils._node.changes import Change
 from ....module_utils._observation.schema import DisabledWatchdog
 from ..._base._changes import CONTROLLER
-from ..._base._command import required_step
+from ..._base._command import PlaybookCommand, required_step
+from ..._base._request import Request
 from ..._base._task_results import ConfigResult
 from ..._observation._facts import Observations
-from ..._report import _request
 from ..._report._report_files import ChangingRun
 from ..._report._run_types import RunPlan
 from ..inputs._inputs import RunError
@@ -302,9 +302,9 @@ def with_rollback(run_plan: RunPlan, rollback: RollbackPlan) -> RunPlan:
     if run_plan["act"]:
         run_plan["undoes"] = rollback.run
     elif earlier:
-        limit = "" if rollback.run else ",".join(sorted(rollback.reverted))
+        nodes = () if rollback.run else tuple(sorted(rollback.reverted))
         run_plan["required_step"] = required_step(
             "The last run has already reverted itself. Only if you also want to undo the run before it, run",
-            _request.Request("rollback", limit).with_options(p2p_run=earlier).command,
+            PlaybookCommand(Request("rollback", nodes, run=earlier)),
         )
     return run_plan

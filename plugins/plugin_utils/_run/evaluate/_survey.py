@@ -14,6 +14,7 @@ from ....module_utils._cluster.view import StabilityResult, View
 from ....module_utils._generation.restored_state import Retained
 from ....module_utils._observation.schema import HostsFile, Observation, RemoteRevision
 from ..._base import _changes, _providers, _text
+from ..._base._request import Request
 from ..._base._settings import Settings
 from ..._base._task_results import ConfigResult, ObserveResult
 from ..._diagnosis._activity import Activity
@@ -38,6 +39,7 @@ class EvaluationInputs(t.NamedTuple):
 
     # The result of checking each node.
     observed: t.Mapping[str, ObserveResult]
+    request: Request = Request()
     # The views of voters that the run may not change.
     outside: t.Mapping[str, View | None] = {}
     # See `_run_types.RunSetup`.
@@ -134,7 +136,7 @@ class Survey(t.NamedTuple):
     @property
     def is_uninstall(self) -> bool:
         """Return whether the run takes the collection off the nodes."""
-        return self.settings.get("task") == "uninstall"
+        return self.inputs.request.task == "uninstall"
 
     @property
     def retained(self) -> list[Retained]:
@@ -177,7 +179,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     saved = inputs.saved
     older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
     # A Mac that returns after a failover has such a file, and its restart as the leader loses no edit.
-    if older_file and requested == inputs.controller_mac and settings.get("task") == "restart":
+    if older_file and requested == inputs.controller_mac and inputs.request.task == "restart":
         older_file = [] if _differs_only_in_leader(text, source, observations) else older_file
     if older_file and not inputs.final and (gone.text != unedited or inputs.recovering or inputs.hosts_backup):
         refusals.append(OLDER_FILE)
@@ -273,7 +275,7 @@ def _mac_move(
     if mac is None:
         return None
     if mac == settings["p2p_leader"]:
-        restarts = mac not in leaders or settings.get("task") == "restart"
+        restarts = mac not in leaders or inputs.request.task == "restart"
         return _leader_change.MacMove(mac, takes_over=True) if restarts else None
     may_lead = mac in leaders or mac == _leader_change.cut_off_leader(observations, cluster, inputs.local_logs, ())
     return _leader_change.MacMove(mac, takes_over=False) if may_lead else None

@@ -9,7 +9,7 @@ import typing as t
 
 from ....module_utils._observation.schema import Observation
 from ..._base import _text
-from ..._base._command import required_step
+from ..._base._command import PlaybookCommand, required_step
 from ..._base._outcome import OutcomeStatus
 from ..._findings._catalogue import Code
 from ..._observation import _facts
@@ -25,7 +25,7 @@ from . import _mac_outcome, _waves
 def goals(state: RunState) -> list[Goal]:
     """Return what the operator has asked for besides a repair, the most telling goal first."""
     settings = state.setup["settings"]
-    task = settings.get("task")
+    task = state.request.task
     if state.rolls_back:
         return ["uninstall" if task == "uninstall" else "rollback"]
     if state.only_restarts_macs and state.plan.get("selected"):
@@ -94,7 +94,7 @@ def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> list[
         if undo.first_run or undo.previous_code:
             names = _text.join_names([name for name in current if current[name] == _request.short(commit)], 3)
             advice = f"An earlier run has given the same commit to {names}. Undo that too"
-            return required_step(advice, _request.reversal(*undo).command)
+            return required_step(advice, PlaybookCommand(_request.reversal(*undo)))
     return []
 
 

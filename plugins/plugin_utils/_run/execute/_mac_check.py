@@ -10,6 +10,7 @@ import contextlib
 from ..._base._command import of_required_step
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
+from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
 from ..._report._run_types import MacObstacle, RunPlan
@@ -22,7 +23,7 @@ from . import _waves
 
 def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
     """Return whether the run may change a Mac. Nobody watches the runs that a long wait for jobs starts."""
-    is_task = state.setup["settings"].get("task") in MAC_TASKS or _requests_leader(state)
+    is_task = state.request.task in MAC_TASKS or _requests_leader(state)
     if _only_repairs(state) and not state.only_diagnoses:
         # An idle run does not spend time on the Mac.
         first_plan = state.plan if is_final else state.early_plan or run_plan
@@ -32,17 +33,15 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
 
 def _only_repairs(state: RunState) -> bool:
     """Return whether the run is the playbook `stabilize` with all its repairs, and without a change of leader."""
-    settings = state.setup["settings"]
-    is_special = state.rolls_back or state.recovers or settings["p2p_leader"] or settings["p2p_rotation"]
-    is_partial = _tags.RepairSelection(settings.get("p2p_tags")).is_partial
+    is_special = state.request.task != "stabilize" or state.request.leader
+    is_partial = _tags.RepairSelection(state.setup["settings"].get("p2p_tags")).is_partial
     return _command_line.playbook_names() == ["stabilize"] and not (is_special or is_partial)
 
 
 def _requests_leader(state: RunState) -> bool:
     """Return whether the run's request is a change of leader, which includes the Mac's part."""
-    settings = state.setup["settings"]
-    is_repair = not (state.rolls_back or state.recovers or state.continues)
-    return bool(settings["p2p_leader"]) and settings.get("task") in (None, "restart") and is_repair
+    is_other_task = state.request.task in ("setup", "update", "uninstall", "rollback", "recover")
+    return bool(state.request.leader) and not (is_other_task or state.continues)
 
 
 def controller_mac(state: RunState, cluster: Cluster, limit: str) -> str | None:
@@ -95,14 +94,15 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
     if saved_plan:
         # `plan.yml` is a check, and plans nothing on a Mac.
         selected = [name for name in selected if name in saved_plan["nodes"]]
-    is_typed = "orchestrator_revision" in _command_line.typed_variables()
     return _mac_plan.MacRequest(
-        settings.get("task"),
+        state.request.task,
         selected,
         named=[name for name in selected if is_alone or (name in limit.split(",") and not only_repairs)],
         is_alone=is_alone,
-        leader=settings["p2p_leader"] if survey.inputs.controller_mac else "",
-        typed_commit=next((item["revision"] for item in survey.inputs.updates.values() if is_typed), None),
+        leader=state.request.leader if survey.inputs.controller_mac else "",
+        typed_commit=next(
+            (item["revision"] for item in survey.inputs.updates.values() if state.request.revision), None
+        ),
         only_repairs=only_repairs,
     )
 
@@ -127,7 +127,7 @@ def with_checkout_advice(run_plan: RunPlan, survey: Survey) -> RunPlan:
                 found = _mac_plan.checkout_obstacle(name, mac.checkout, commit) if mac.checkout else None
         if found:
             remedy = f"{found['detail'][0].upper()}{found['detail'][1:]}. {found['step'][0]}."
-            findings.append(Finding({**finding, "remedy": remedy, "first": of_required_step(found["step"])}))
+            findings.append(_findings.with_command({**finding, "remedy": remedy}, of_required_step(found["step"])))
         else:
             findings.append(finding)
     return {**run_plan, "before": {**run_plan["before"], "findings": findings}}

@@ -37,9 +37,8 @@ LOCATING_VARIABLES = (
 _COLLECTION_PREFIX = "ringrift.p2p."
 _PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
 _REPEATED = re.compile(r"(p2p|orchestrator)_\w+|ansible_(user|port|python_interpreter|ssh_private_key_file)")
-_REPORTED_SEPARATELY = ("p2p_plan", "p2p_survivors", "p2p_gone", "p2p_leader")
 # A repair needs no message.
-_NOT_REPEATED = (*_REPORTED_SEPARATELY, "p2p_notify", "p2p_heartbeat_url")
+_NOT_REPEATED = ("p2p_notify", "p2p_heartbeat_url")
 # A secret in one of these can't be recognized.
 _FREE_TEXT = ("orchestrator_environment", "orchestrator_extra_args", "orchestrator_hosts_content")
 
@@ -123,20 +122,22 @@ def typed_variables() -> dict[str, object]:
     return values
 
 
-def typed_options(setting_names: t.Container[str], secret_names: t.Container[str]) -> tuple[list[str], list[str]]:
-    """Return the collection's variables that are typed after -e, as options for a repetition of the run.
+def typed_settings(
+    setting_names: t.Container[str], secret_names: t.Container[str]
+) -> tuple[dict[str, object], list[str]]:
+    """Return the collection's variables that are typed after -e, for a repetition of the run.
 
-    `setting_names` adds settings with another prefix, such as a provider's. The second list has the names of those that
-    are left out, because they may contain secrets.
+    `setting_names` adds settings with another prefix, such as a provider's. The list has the names of those that are
+    left out, because they may contain secrets.
     """
-    options, hidden = [], []
+    values, hidden = {}, []
     for name, value in typed_variables().items():
         if not (_REPEATED.fullmatch(str(name)) or name in setting_names) or name in _NOT_REPEATED:
             continue
-        is_word = isinstance(value, str) and not re.search(r"[\s\"']", value)
-        option = f"{name}={value}" if is_word else json.dumps({name: value}, default=str)
-        if name in secret_names or name in _FREE_TEXT or secrets.mask_text(option) != option:
+        as_json = json.dumps({name: value}, default=str)
+        has_secret = any(secrets.mask_text(text) != text for text in (f"{name}={value}", as_json))
+        if name in secret_names or name in _FREE_TEXT or has_secret:
             hidden.append(name)
         else:
-            options.append(option)
-    return options, hidden
+            values.update(json.loads(as_json))
+    return values, hidden

@@ -24,7 +24,8 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _macos, _providers, _regular_file, _settings
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
-from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings, Task
+from ..._base._request import Playbook
+from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings
 from ..._base._task_results import ObserveResult
 from ..._base._template_safety import as_data
 from ..._diagnosis.leader import _unmanaged
@@ -40,8 +41,6 @@ from . import _command_line, _inputs, _limit, _pause, _tags, _task_settings, _ty
 display = Display()
 
 _Value = t.TypeVar("_Value")
-# These variables select a kind of run other than a repair. Such a run can't be narrowed with tags.
-_WHOLE_CLUSTER_RUNS = ("p2p_rolling_back", "p2p_recovering", "p2p_rotation")
 
 
 class ControllerAction(ActionBase):
@@ -64,7 +63,7 @@ class RunAction(ControllerAction):
     BYPASS_HOST_LOOP = True
 
 
-def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
+def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook = "stabilize") -> Settings:
     """Return the validated `p2p_*` settings. Raises AnsibleActionFail with all validation errors."""
     options = _role_options.options("p2p")
     # Secrets must not appear in any task result.
@@ -136,20 +135,16 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
         )
     run_settings["p2p_use_tags"] = _use_of_tags(action, task_vars, run_settings["p2p_use_tags"])
     repairs = _tags.chosen_repairs(*_tags.Tags.of(task_vars).for_repairs(run_settings["p2p_use_tags"]))
-    # In the inventory, a variable of this name is the operator's own.
-    protects = "p2p_protecting" in task_vars and action._task.get_play().vars.get("p2p_protecting")
-    task = task_of(action) if _task_settings.VARIABLE in task_vars else None
-    if task:
-        run_settings = _task_settings.with_task(run_settings, task, _command_line.can_be_repeated())
+    run_settings = _task_settings.with_task(run_settings, task, _command_line.can_be_repeated())
     if task == "restart" and not task_vars.get("ansible_limit"):
         errors.append(
             f"restart needs -l with the nodes to restart: `{_catalogue.RESTART_NODE.replace('NODE', '<node>')}`"
         )
     if repairs is not None:
         run_settings["p2p_tags"] = repairs
-        if task or protects or run_settings["p2p_leader"] or any(task_vars.get(name) for name in _WHOLE_CLUSTER_RUNS):
+        if task not in ("stabilize", "plan", "diagnose") or run_settings["p2p_leader"] or run_settings["p2p_rotation"]:
             errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
-    if protects:
+    if task == "protect":
         run_settings = _tags.for_protect(run_settings)
         if run_settings["p2p_leader"]:
             errors.append("protect cannot change the leader. Run stabilize with p2p_leader.")
@@ -193,12 +188,6 @@ def _rendered(action: ActionBase, raw_value: object) -> object:
         return _settings.to_builtin(action._templar.template(raw_value))
     except AnsibleError as exc:
         raise ValueError(str(exc).partition("\n")[0].rstrip(".")) from None
-
-
-def task_of(action: ActionBase) -> Task | None:
-    """Return the task that the playbook has requested, if it is the playbook of a task."""
-    requested = action._task.get_play().vars.get(_task_settings.VARIABLE)
-    return next((task for task in TASKS if task == requested), None)
 
 
 def chosen_settings(action: ActionBase, task_vars: Variables) -> set[str]:
@@ -267,12 +256,6 @@ def lock_patterns(value: object) -> list[str]:
     name = "orchestrator_stale_lock_paths"
     valid, errors = _settings.validate({name: _node_options()[name]}, {name: _settings.to_builtin(value)})
     return [] if errors else list(valid[name])
-
-
-def typed_options() -> tuple[list[str], list[str]]:
-    """Return the -e options that a repetition of this run needs, and the names of the secret ones."""
-    options = {**_role_options.options("p2p"), **_node_options()}
-    return _command_line.typed_options(options, [name for name, option in options.items() if option.get("no_log")])
 
 
 def parsed_secret(action: ActionBase, task_vars: Variables, name: str, parse: t.Callable[[object], _Value]) -> _Value:
@@ -365,11 +348,6 @@ def hosts_file_path(action: ActionBase, task_vars: Variables) -> str:
             "inventory/p2p.yml, or set it to the path of the cluster's distributed_hosts.yaml."
         )
     return str(_settings.to_builtin(path))
-
-
-def tag_options(task_vars: Variables) -> list[str]:
-    """Return this run's `--tags` and `--skip-tags` options, for commands that the operator may copy."""
-    return _tags.as_options(*_repair_tags(task_vars))
 
 
 def rendered_variable(action: ActionBase, state: RunState, hosts: t.Iterable[str], name: str) -> dict[str, object]:

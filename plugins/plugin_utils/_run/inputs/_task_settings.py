@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 from ....module_utils._service import busy
-from ..._base._settings import Settings, Task
+from ..._base._request import Playbook
+from ..._base._settings import TASKS, Settings
 
 # The variable with which a playbook states its task.
 VARIABLE = "__p2p_task"
@@ -14,10 +15,14 @@ VARIABLE = "__p2p_task"
 MAX_LEASED_WAIT = 360.0
 
 
-def with_task(settings: Settings, task: Task, can_wait_outside: bool) -> Settings:
+def with_task(settings: Settings, task: Playbook, can_wait_outside: bool) -> Settings:
     """Return the settings with what the task asks for. With `can_wait_outside`, a long wait for jobs holds no lease."""
-    settings = {**settings, "task": task}
-    if can_wait_outside and busy.waits(settings["p2p_busy"], settings["p2p_busy_wait"] - MAX_LEASED_WAIT):
+    settings = settings.copy()
+    if (
+        task in TASKS
+        and can_wait_outside
+        and busy.waits(settings["p2p_busy"], settings["p2p_busy_wait"] - MAX_LEASED_WAIT)
+    ):
         settings["long_wait"], settings["p2p_busy_wait"] = settings["p2p_busy_wait"], MAX_LEASED_WAIT
     if task == "setup":
         settings["p2p_protect"] = settings["p2p_protect_by_restart"] = True

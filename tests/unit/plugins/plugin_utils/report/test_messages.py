@@ -106,7 +106,7 @@ def test_the_command_of_every_alert_only_reads_or_previews(cause):
 
 
 def test_a_rollback_is_only_previewed():
-    crashing = _findings.make("RESTART_LOOP.after_change", A, first=_catalogue.ROLLBACK.with_options("-e p2p_run=1"))
+    crashing = _findings.make("RESTART_LOOP.after_change", A, first=_catalogue.ROLLBACK.with_variables(p2p_run="1"))
     assert code_blocks(alert(crashing))[-1] == "ansible-playbook ringrift.p2p.rollback -e p2p_run=1 --check --diff"
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
@@ -47,8 +47,8 @@ def test_the_tags_are_only_dropped_with_a_sentence_that_says_so():
     assert step.command == f"{PLAYBOOK}stabilize" and "without the tags" in step.why
 
 
-def test_a_playbook_that_refuses_tags_is_repeated_without_them():
-    assert next_command(refused=True, rollback=True, tag_options=["--tags", "locks"]) == f"{PLAYBOOK}rollback"
+def test_a_refused_rollback_is_repeated():
+    assert next_command(refused=True, rollback=True) == f"{PLAYBOOK}rollback"
 
 
 def test_a_new_plan_is_for_the_same_nodes_and_repairs():
@@ -103,16 +103,16 @@ def test_only_tags_that_select_repairs_are_repeated(tags, skipped, options):
 )
 def test_every_continuation_keeps_the_typed_options_and_names_the_secret_ones(run, changes):
     report = cases.healthy()
-    typed = {"options": ["p2p_protect=true"], "secret_options": ["orchestrator_cluster_token"]}
-    report["run"].update({"diagnose_only": False, **typed, **run})
+    report["run"].update({"diagnose_only": False, "secret_options": ["orchestrator_cluster_token"], **run})
+    report["run"]["request"] = _request.of(report["run"]).with_variables(p2p_batch="50").stored()
     report["after"]["leader_agreed"] = False
     report.update({"reached": False, **changes})
     step = _next_step.next_step(report)
-    assert "-e p2p_protect=true" in step.command and "Add your -e orchestrator_cluster_token again" in step.why
+    assert "-e p2p_batch=50" in step.command and "Add your -e orchestrator_cluster_token again" in step.why
 
 
 WORKER, OTHER = cases.names(8)[6:]
-UPDATE, KEEP = "orchestrator_update=true", "-e p2p_busy=keep_trainings"
+UPDATE, KEEP = {"task": "update"}, "-e p2p_busy=keep_trainings"
 
 
 def step_with(causes, out=(), changes=None, reached=None, **run):
@@ -142,36 +142,37 @@ def test_self_play_that_is_not_in_the_way_adds_no_option(run):
     assert step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, **run).command == f"{PLAYBOOK}stabilize"
 
 
-@pytest.mark.parametrize(("selfplay", "option"), [([WORKER], KEEP), ([], "-e p2p_busy=leave")])
+@pytest.mark.parametrize(("selfplay", "option"), [([WORKER], KEEP), ([], "-e p2p_busy=leave -e p2p_busy_wait=6h")])
 def test_an_update_that_has_skipped_a_node_is_continued(selfplay, option):
-    step = step_with({"BUSY": WORKER}, options=[UPDATE, "p2p_busy=leave"], busy="leave", selfplay=selfplay)
-    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} {option}"
+    step = step_with({"BUSY": WORKER}, request={**UPDATE, "busy": "leave"}, busy="leave", selfplay=selfplay)
+    assert step.command == f"{PLAYBOOK}update {option}"
     assert step.waits is not bool(selfplay)
 
 
 @pytest.mark.parametrize("reached", [False, True])
 def test_the_preview_of_an_update_leads_to_the_update(reached):
     causes, changes = {"CONFIG_DRIFT": WORKER, "RIVAL_MANAGER": OTHER}, {WORKER: ["restarted the orchestrator"]}
-    step = step_with(causes, changes=changes, reached=reached, check_mode=True, options=[UPDATE])
-    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE}"
+    step = step_with(causes, changes=changes, reached=reached, check_mode=True, request=UPDATE, kind="update")
+    assert step.command == f"{PLAYBOOK}update"
 
 
 def test_a_saved_plan_is_not_followed_with_another_policy_for_jobs():
     run = {
         "check_mode": True,
-        "options": [UPDATE],
+        "request": UPDATE,
+        "kind": "update",
         "plan": "a b/plan.json",
         "selfplay": [WORKER],
         "stored_busy": "wait",
     }
     step = step_with({"CONFIG_DRIFT": WORKER}, changes={WORKER: ["restarted the orchestrator"]}, **run)
-    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} {KEEP}"
+    assert step.command == f"{PLAYBOOK}update {KEEP}"
 
 
 def test_the_trial_of_an_update_leads_to_the_other_nodes():
     progress = {"goals": ["update"], "nodes": [WORKER], "remaining": {}, "commit": "7eddfab" + "0" * 33}
-    step = step_with({}, limit=WORKER, options=[UPDATE], progress=progress)
-    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} -e orchestrator_revision=7eddfab"
+    step = step_with({}, limit=WORKER, request={**UPDATE, "nodes": [WORKER]}, progress=progress)
+    assert step.command == f"{PLAYBOOK}update -e orchestrator_revision=7eddfab"
 
 
 def test_a_repair_leads_to_the_restart_of_a_leader_that_still_refuses_the_node():

@@ -140,9 +140,12 @@ def test_the_table_has_a_line_for_each_node_and_in_a_large_cluster_only_for_thos
 
 
 def test_the_undo_command_finds_the_reports_of_its_run_and_repeats_no_change():
-    options = ["orchestrator_update=true", "p2p_reports_directory=/srv/r", '{"ansible_user": "a b"}']
+    request = {
+        "task": "update",
+        "variables": {"p2p_batch": "5", "p2p_reports_directory": "/srv/r", "ansible_user": "a b"},
+    }
     undo = UNDO + """ -e p2p_reports_directory=/srv/r -e '{"ansible_user": "a b"}'"""
-    assert f"undo     {undo}" in screen(cases.repaired(lasting=[A], options=options))
+    assert f"undo     {undo}" in screen(cases.repaired(lasting=[A], request=request))
 
 
 def test_a_large_cluster_lists_a_node_whose_gpu_is_unknown():

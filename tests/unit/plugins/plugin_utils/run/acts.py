@@ -71,11 +71,11 @@ def failed(**result):
     return NodeOutcome(OutcomeStatus.FAILED, failure={"failed": True, **result})
 
 
-def state(plan, outcomes=None, wave=None, hosts=None, **variables):
+def state(plan, outcomes=None, wave=None, hosts=None, task="stabilize", **variables):
     """Return the state of a run. `hosts` has further variables of each node, and `variables` those of the run."""
     hosts = collections.defaultdict(dict, hosts or {})
     for name, outcome in (outcomes or {}).items():
         hosts[name][OUTCOME_VARIABLE] = outcome.to_variable()
-    setup = {"settings": healthy.SETTINGS, "run": {"id": "r1"}, "scope": list(hosts)}
+    setup = {"request": {"task": task}, "settings": healthy.SETTINGS, "run": {"id": "r1"}, "scope": list(hosts)}
     run = {"p2p_begun": setup, "p2p_judged": plan, "p2p_wave": wave, "p2p_lease": {"run_id": "l1", "since": 0.0}}
     return RunState({**run, **variables}, hosts.__getitem__)

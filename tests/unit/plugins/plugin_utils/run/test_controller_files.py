@@ -8,9 +8,10 @@ from __future__ import annotations
 import pytest
 from ansible import context
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _regular_file
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _schedule
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _task_context, _variable_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _stated_request, _variable_files
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 PAUSE, MAINTENANCE = "p2p_paused: moving the data\n", "p2p_maintenance: true\n"
@@ -41,7 +42,7 @@ def test_a_pause_in_an_ignored_file_pauses_the_run(tmp_path, files, named):
 
 def test_next_repeats_a_providers_settings_but_no_other_variable_with_its_prefix(monkeypatch):
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ["lambda_user=trainer lambda_api_key=SECRET"]})
-    assert _task_context.typed_options() == (["lambda_user=trainer"], [])
+    assert _stated_request.typed_settings() == ({"lambda_user": "trainer"}, [])
 
 
 def test_next_repeats_the_typed_options_but_no_secret(monkeypatch):
@@ -51,9 +52,10 @@ def test_next_repeats_the_typed_options_but_no_secret(monkeypatch):
         "orchestrator_repository=https://me:SECRET@example.com/r.git",
     ]
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": typed})
-    options, hidden = _task_context.typed_options()
+    values, hidden = _stated_request.typed_settings()
+    request = Request().with_variables(**values).stored()
     step = _next_step.next_step(
-        cases.diagnosed(diagnose_only=False, check_mode=True, options=options, secret_options=hidden)
+        cases.diagnosed(diagnose_only=False, check_mode=True, request=request, secret_options=hidden)
     )
     assert step.command.endswith("""stabilize -e orchestrator_update=true -e '{"p2p_pinned_seeds": []}'""")
     assert all(name in step.why for name in ("cluster_token", "environment", "repository")) and "SECRET" not in str(
@@ -65,7 +67,7 @@ def test_next_repeats_the_typed_options_but_no_secret(monkeypatch):
 def test_next_does_not_repeat_a_run_that_was_refused(run):
     report = cases.diagnosed(diagnose_only=False, **run)
     report.update(stopped=["it was refused"], reached=False, problems=["it was refused"])
-    assert _next_step.next_step(report).command != _next_step.rerun_command(report["run"])
+    assert _next_step.next_step(report).command != _request.of(report["run"]).command_line()
 
 
 HOOK = "https://chat.example/hook"

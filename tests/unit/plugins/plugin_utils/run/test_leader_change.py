@@ -342,7 +342,7 @@ def test_raft_only_returns_with_a_nodes_original_startup(generation):
 
 
 def restored_on(judgement, outcomes=None):
-    return sorted(_hosts_file_sharing.requests(acts.state(judgement, outcomes, p2p_rolling_back=True), "", "", 0.0))
+    return sorted(_hosts_file_sharing.requests(acts.state(judgement, outcomes, task="rollback"), "", "", 0.0))
 
 
 def test_all_nodes_get_the_restored_hosts_file_even_if_no_run_has_changed_them():

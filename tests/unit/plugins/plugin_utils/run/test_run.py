@@ -844,8 +844,8 @@ def test_a_rollback_only_expects_the_earlier_state(observed):
 def test_a_rollback_does_not_wait_for_a_node_that_was_disconnected_before(observed, situation, awaited):
     preview = {"previous": "new", "generation": "old", "situation": situation}
     judgement = judge(observed, previews={**dict.fromkeys(observed, {}), "nebius-6": preview})
-    assert _finalize.nodes_to_await(acts.state(judgement, p2p_rolling_back=True), ["nebius-6"]) == awaited
-    assert _finalize.nodes_to_await(acts.state(judgement, p2p_rolling_back=True), ["nebius-6", "lambda-7"]) == [
+    assert _finalize.nodes_to_await(acts.state(judgement, task="rollback"), ["nebius-6"]) == awaited
+    assert _finalize.nodes_to_await(acts.state(judgement, task="rollback"), ["nebius-6", "lambda-7"]) == [
         *awaited,
         "lambda-7",
     ]
@@ -1060,7 +1060,7 @@ def test_a_run_waits_for_voters_and_for_what_it_has_restarted():
         "it may be minutes until its next heartbeat"
     )
     # One connected node is enough after a rollback, whichever it is.
-    assert _finalize.nodes_to_await(acts.state(judgement, p2p_rolling_back=True), nodes) == nodes
+    assert _finalize.nodes_to_await(acts.state(judgement, task="rollback"), nodes) == nodes
     assert _finalize.nodes_to_await(acts.state(judgement), ["d"]) == [], (
         "if it has died meanwhile, no wait brings it back"
     )

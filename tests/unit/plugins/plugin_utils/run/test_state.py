@@ -53,13 +53,7 @@ def test_only_the_state_reads_task_results():
 
 
 def test_the_state_only_reads_what_a_task_registers_or_a_playbook_sets():
-    assert variables_in(STATE) - REGISTERED == {
-        "p2p_diagnose_only",
-        "p2p_recovering",
-        "p2p_rolling_back",
-        "__p2p_continues",
-        "__p2p_limited_to",
-    }
+    assert variables_in(STATE) - REGISTERED == {"__p2p_continues", "__p2p_limited_to"}
 
 
 @pytest.mark.parametrize(
@@ -91,7 +85,7 @@ def test_a_task_that_returns_no_outcome_fails_its_node(task):
 
 def test_a_stopped_run_neither_waits_nor_spreads_a_hosts_file_even_without_work_on_nodes():
     plan = partial.judgement({"expects_leader": True, "hosts_copies": {"a": {}}})
-    state = acts.state(plan, p2p_stopped={"msg": "paused"}, p2p_rolling_back=True)
+    state = acts.state(plan, p2p_stopped={"msg": "paused"}, task="rollback")
     assert not _finalize.waits_for_cluster(state) and sorted(_hosts_file_sharing.requests(state, "", "", 0.0)) == []
 
 
