@@ -148,11 +148,10 @@ unit-user: setup ## the unit tests without root's rights; what needs them is ski
 check-run: setup ## stabilize --check on 40 simulated nodes; needs neither Docker, Linux nor root
 	$(BIN)/python tools/bench/check_run.py
 
-# The tests of rotation are part of default.
 molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" chooses
 	@test -n "$(strip $(SCENARIOS))" || { echo "SCENARIOS names no scenario" >&2; exit 1; }
 	$(LAB) host
-	set -e; for scenario in $(SCENARIOS:rotation=default); do $(BIN)/molecule test --scenario-name $$scenario; done
+	set -e; for scenario in $(SCENARIOS); do $(BIN)/molecule test --scenario-name $$scenario; done
 
 model: setup ## every order of events in small clusters, over the real guard, leases and order of restarts
 	$(BIN)/python tests/simulation/model/explore.py --voters 4 --workers 0 --faults 2 --runs 1 --upstream --no-probes
@@ -194,19 +193,3 @@ images: setup ## screenshots of the report folders BEFORE (default: the sample) 
 	$(PICTURE)docs/images/after.png file://$(abspath $(AFTER))/report.html
 	mkdir -p .work && TZ=UTC $(BIN)/python tools/pages/week.py > .work/week.html
 	$(PICTURE)docs/images/week.png --window-size=1000,604 file://$(CURDIR)/.work/week.html
-
-# --- Other names for the above
-
-matrix-short: ## the matrix with the oldest and the newest ansible-core that this Python can run
-	$(MAKE) matrix OPTIONS=--quick
-
-chaos-short: ## the shortest form of chaos
-	$(MAKE) chaos SHORT=1
-
-regressions: mutation ## the same as mutation
-
-sequences-mutants: ## mutation testing of all areas
-	$(MAKE) mutation OPTIONS=
-
-power-cuts: setup ## the unit tests of interrupted writes and installs
-	$(UNIT) -m node -k "test_killed or test_install"

@@ -82,23 +82,16 @@ def _command_line(node):
     return containers.execute(node, "pgrep", "-af", "[p]2p_orchestrator.py", check=False).split()
 
 
-def _supervisorctl(node, action):
-    """The output of the command that the manual of 30be9b4 printed."""
-    command = f"python3 -I /etc/ringrift/supervisorctl -c /etc/ringrift/supervisord.conf {action}"
-    return containers.execute(node, *command.split(), check=False)
-
-
 def _assert_runs_with_current_settings_only(node, port):
     words = _command_line(node)
     assert [word for word in words if word.startswith("--advertise-port")] == [f"--advertise-port={port}"], words
     assert "--skip-port-check" not in words and words.count("--training-only") == words.count("--peers") == 1, words
     assert history.SECRET not in containers.execute(node, "cat", f"/proc/{words[0]}/environ", "/etc/ringrift/command")
-    assert " RUNNING " in _supervisorctl(node, "status")
 
 
 def test_the_first_run_of_today_only_finishes_what_earlier_runs_left():
     before = _snapshot("set-up")
-    assert "--skip-port-check" in _command_line(MOVED) and not _supervisorctl(MOVED, "status")
+    assert "--skip-port-check" in _command_line(MOVED)
     _playbook("stabilize.yml")
     after = _snapshot("mended")
     assert all(map(_running, after.values()))
@@ -151,11 +144,6 @@ def test_changed_settings_reach_a_container_under_supervisord_in_one_run():
     _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
     _assert_runs_with_current_settings_only(UNDER_SUPERVISORD, 40002)
     assert " changed=0 " in _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
-
-
-def test_supervisorctl_stops_and_starts_a_container_that_has_moved_to_the_keeper():
-    assert _supervisorctl(MOVED, "shutdown") == "Shut down\n" and not _command_line(MOVED)
-    assert _supervisorctl(MOVED, "start") == "ringrift-p2p: started\n" and _command_line(MOVED)
 
 
 def test_a_rollback_brings_back_what_the_operator_had():

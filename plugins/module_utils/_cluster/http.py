@@ -6,8 +6,7 @@
 An address is `host:port`, `[v6]:port` or `host` (port 8770). Proxies in the environment are ignored, because nodes
 connect to each other directly.
 
-Reading needs no token, and the token is never sent to another machine, because it would travel unencrypted. Only nodes
-of the first release require it for `/status`, so they can only be queried from their own machine.
+Reading needs no token, and the token is never sent to another machine, because it would travel unencrypted.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ import threading
 import time
 import typing as t
 
-from .._node import files, listeners, secrets
+from .._node import files, secrets
 from .._node.address import join_host_port, kind, split_host_port
 from .view import ErrorKind, Json, RawSample, SampleRound, reduce_sample
 
@@ -247,11 +246,7 @@ def _epoch_seconds(date: str | None) -> float | None:
 
 def get(address: str, path: str, timeout: float) -> Response:
     """Send a GET request. `timeout` covers the name lookup, the connection and the whole response."""
-    response = _request("GET", address, path, timeout, _JSON_HEADERS)
-    token = read_token(secrets.TOKEN_FILE) if response.status == 401 and is_own(address) else None
-    if token is None or listeners.untrusted_users(split_host_port(address, DEFAULT_PORT)[1]) != set():
-        return response
-    return _request("GET", address, path, timeout, {**_JSON_HEADERS, "Authorization": f"Bearer {token}"})
+    return _request("GET", address, path, timeout, _JSON_HEADERS)
 
 
 def is_own(address: str) -> bool:

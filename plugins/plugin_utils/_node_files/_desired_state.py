@@ -111,7 +111,7 @@ class DesiredNode:
         self.looks_like_job = job_processes.kind_of([self.python(), _paths.KEEPER, _paths.START]) is not None
         self.has_keeper = not self.systemd or (self.keeps_unit and not self.looks_like_job)
         self.original_startup = _original_startup.read_original_startup(observation)
-        self.files_to_correct = _migrations.files_to_correct(observation, self.systemd, self.embedded)
+        self.files_to_correct = _migrations.files_to_correct(observation, self.embedded)
 
     def python(self) -> str:
         """Return the interpreter that runs the collection's own programs."""

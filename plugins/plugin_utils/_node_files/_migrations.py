@@ -15,12 +15,9 @@ from .._observation._facts import file_digest
 from . import _paths, _rendering, _saved_command
 
 
-def files_to_correct(observation: Observation, systemd: bool, embedded: bool) -> list[str]:
+def files_to_correct(observation: Observation, embedded: bool) -> list[str]:
     """Return the files that an earlier release wrote incorrectly. They are rewritten even if others are kept."""
-    written = observation["written"]["files"]
-    removed = not systemd and _paths.SUPERVISORCTL in written and written[_paths.SUPERVISORCTL] is None
-    wrong_command = not embedded and _saved_command.needs_correction(observation)
-    return [original_command.PATH] * wrong_command + [_paths.SUPERVISORCTL] * removed
+    return [original_command.PATH] if not embedded and _saved_command.needs_correction(observation) else []
 
 
 def awaits_restart(observation: Observation) -> bool:

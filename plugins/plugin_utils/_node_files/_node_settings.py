@@ -54,10 +54,6 @@ def node_settings(
         name.partition("_")[2] for name, value in variables.items() if value != defaults("orchestrator").get(name)
     }
     provider_options = {**defaults(provider), **variables} if provider in _providers.ROLES else {}
-    # In the first release, the provider roles passed their options this way.
-    provider_options.update(
-        (f"{provider}_{key}", value) for key, value in (settings.pop("provider", None) or {}).items()
-    )
     software = observation["orchestrator"]
     node_python = observation["python"]
     python = node_python["in_use"] or node_python["executable"] or DEFAULT_PYTHON

@@ -83,12 +83,6 @@ argument_specs:
         type: str
         choices: [report, leave]
         default: report
-      orchestrator_provider:
-        description:
-          - Defaults for the nodes of a provider, with the keys C(user), C(path) and C(on_start_hooks). They override
-            the variables of the provider's role. This setting is deprecated; use those variables, such as
-            C(lambda_user).
-        type: dict
       orchestrator_user:
         description:
           - The user who runs the orchestrator. The default is the current user of RingRift's software, then C(ssh_user)

@@ -68,8 +68,7 @@ def test_every_job_with_tests_has_the_history_of_earlier_releases(workflow):
 
 
 def test_every_target_with_commands_is_run(commands):
-    without_aliases = MAKEFILE.partition("# --- Other names")[0]
-    targets = set(re.findall(r"^([a-z-]+):.*\n\t", without_aliases, re.MULTILINE))
+    targets = set(re.findall(r"^([a-z-]+):.*\n\t", MAKEFILE, re.MULTILINE))
     assert targets - set(re.findall(r"target '([a-z-]+)'", commands)) <= NO_CHECKS
 
 

@@ -51,14 +51,6 @@ until(lambda: procfs.start_ticks(orchestrator()) is None and procfs.start_ticks(
 time.sleep(1)
 results["settings"] = [setting for _pid, setting in starts()]
 results["after"] = service.state().active
-def control(action):
-    words = [sys.executable, "-I", "ringrift/supervisorctl", "-c", "ringrift/supervisord.conf", action]
-    done = subprocess.run(words, capture_output=True, text=True)
-    return [done.returncode, " ".join(done.stdout.split())]
-results["supervisorctl"] = [control("status"), control("start")]
-until(lambda: len(starts()) == 4)
-results["supervisorctl"] += [control("status"), control("shutdown"), control("status")]
-results["controlled"] = [orchestrator(), procfs.start_ticks(orchestrator()), service.state().active]
 print(json.dumps(results))
 """
 )
@@ -69,7 +61,6 @@ def results(tmp_path_factory):
     folder = tmp_path_factory.mktemp("container")
     own = folder / "ringrift"
     own.mkdir()
-    (own / "supervisorctl").write_text((test_keeper.ROOT / "roles/orchestrator/files/supervisorctl.py").read_text())
     values = {"node": "a", "python": sys.executable, "keeper": "/etc/ringrift/keeper"}
     values.update(undo="/etc/ringrift/undo.pyz", supervisors="/etc/ringrift/supervisors.json")
     settings = {"user": "root", "restart_seconds": 0.2}
@@ -97,12 +88,3 @@ def test_a_second_keeper_exits_without_a_signal_to_its_parent(results):
 
 def test_a_killed_keeper_comes_back_and_a_stopped_one_does_not(results):
     assert not results["before"] and not results["after"]
-
-
-def test_the_supervisorctl_commands_of_an_earlier_manual_control_the_keeper(results):
-    before, started, running, shut_down, after = results["supervisorctl"]
-    pid, still_runs, active = results["controlled"]
-    assert before == after == [3, "ringrift-p2p STOPPED Not started"]
-    assert started == [0, "ringrift-p2p: started"] and shut_down == [0, "Shut down"]
-    assert running[0] == 0 and running[1].startswith(f"ringrift-p2p RUNNING pid {pid}, uptime 0:0")
-    assert not still_runs and not active

@@ -20,21 +20,17 @@ from ansible_collections.ringrift.p2p.tests.unit import web
 
 @pytest.fixture
 def server():
-    """Answers by path: {path: (status, body bytes | dict | callable writing to the handler)}; keeps the questions.
-
-    `knows`: {path: the Authorization that it wants}.
-    """
+    """Answers by path: {path: (status, body bytes | dict | callable writing to the handler)}; keeps the questions."""
 
     def respond(request):
         running.asked.append((request.command, request.path, dict(request.headers), request.body))
-        known = running.knows.get(request.path) in (None, request.headers.get("Authorization"))
-        status, answer = running.paths.get(request.path, (404, b"")) if known else (401, {})
+        status, answer = running.paths.get(request.path, (404, b""))
         # These responses have no Content-Length.
         content = answer if callable(answer) or isinstance(answer, bytes) else json.dumps(answer).encode()
         return status, content if callable(content) else lambda stream: stream.write(content)
 
     with web.serving(respond) as running:
-        running.paths, running.asked, running.knows = {}, [], {}
+        running.paths, running.asked = {}, []
         yield running
 
 
@@ -177,21 +173,6 @@ def test_health_is_asked_where_status_is_refused(server):
     server.paths["/health"] = (200, {"node_id": "a"})
     sample = _http.sample_node([server.address], 60)
     assert sample["status"] is None and sample["health"] == {"node_id": "a"} and "401" in sample["error"]
-
-
-def test_an_orchestrator_of_the_first_release_gets_the_token_of_its_machine(server, tmp_path, monkeypatch):
-    monkeypatch.setattr(_http.secrets, "TOKEN_FILE", str(tmp_path / "token"))
-    (tmp_path / "token").write_text("s3cret\n")
-    server.knows = {"/status": "Bearer s3cret"}
-    server.paths["/status"] = (200, {"node_id": "a"})
-    assert _http.sample_node([server.address], 60)["status"] == {"node_id": "a"}
-    (tmp_path / "token").write_text("another\n")
-    assert _http.sample_node([server.address], 60)["status"] is None
-    # Another machine gets none.
-    monkeypatch.setattr(_http, "is_own", lambda _address: False)
-    server.asked.clear()
-    _http.sample_node([server.address], 60)
-    assert not any("Authorization" in headers for _command, _path, headers, _body in server.asked)
 
 
 def test_all_nodes_of_a_round_are_asked_at_once(server):

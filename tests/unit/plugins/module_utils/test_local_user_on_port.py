@@ -72,8 +72,8 @@ def test_the_stored_token_only_goes_to_a_user_who_can_read_it(folder, owner, is_
     os.chown(folder / "token", owner, owner)
     with listening(folder) as received:
         assert bool(tokens.for_request(PORT, str(folder / "token"))) == is_sent
-        assert http.get_json(f"127.0.0.1:{PORT}", "/status", 30)[0] == (404 if is_sent else 401)
-    assert bool(received) == is_sent
+        assert http.get_json(f"127.0.0.1:{PORT}", "/status", 30)[0] == 401
+    assert not received
 
 
 @pytest.mark.parametrize(("owner", "is_sent"), [(0, False), (OTHER_USER, False), (USER, True)])

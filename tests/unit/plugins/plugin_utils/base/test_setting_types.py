@@ -18,12 +18,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import hea
 
 KINDS = {"int": int, "float": float, "bool": bool, "str": str, "path": str, "list": list, "dict": dict}
 OF_RUN = {name: option for name, option in _role_options.options("p2p").items() if not option.get("no_log")}
-# The options of a provider are merged into the others.
-OF_NODE = {
-    name.removeprefix("orchestrator_"): option
-    for name, option in _role_options.options("orchestrator").items()
-    if name != "orchestrator_provider"
-}
+OF_NODE = {name.removeprefix("orchestrator_"): option for name, option in _role_options.options("orchestrator").items()}
 
 
 def without_none(hint):

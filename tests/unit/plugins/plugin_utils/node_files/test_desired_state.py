@@ -391,7 +391,6 @@ def test_the_operators_settings_override_those_of_the_file_and_the_provider(tmp_
         "runpod": dict(CASES["container"], provider="runpod"),
         "alone": dict(CASES["container"], provider="runpod"),
         "moved": dict(CASES["container"], provider="runpod", vars={"runpod_path": "/volume/ringrift"}),
-        "handed": dict(CASES["container"], vars={"orchestrator_provider": {"path": "/data/ringrift"}}),
         "lambda": dict(CASES["voter"], provider="lambda", cluster=host(ssh_user=None, path=None)),
         "own": dict(
             CASES["voter"],
@@ -409,7 +408,6 @@ def test_the_operators_settings_override_those_of_the_file_and_the_provider(tmp_
         "runpod": ("root", "/workspace/ringrift"),
         "alone": ("root", "/workspace/ringrift"),
         "moved": ("root", "/volume/ringrift"),
-        "handed": ("root", "/data/ringrift"),
         "lambda": ("ubuntu", "/home/ubuntu/ringrift/ai-service"),
         "own": ("trainer", "/home/trainer/ringrift/ai-service"),
     }

@@ -227,12 +227,15 @@ def test_a_container_of_an_earlier_release_keeps_its_supervisord_until_it_needs_
     assert _paths.SUPERVISORCTL not in wanted.files(unchanged)
     changed = container(WHOLE_COMMAND, extra_args=["--storage-type", "disk"])
     assert changed["generation"].startswith(_desired_state.CONTAINER_IDENTITY_PREFIX)
-    assert {*changed["wanted"]["remove"]} == {_paths.SUPERVISORD, "/etc/ringrift/supervisord"}
-    assert "moved from supervisord to the keeper" in wanted.content(changed, _paths.SUPERVISORCTL)
+    assert {*changed["wanted"]["remove"]} == {_paths.SUPERVISORD, *_paths.SUPERVISOR_PROGRAMS}
 
 
-def test_a_container_that_never_had_supervisorctl_gets_none():
-    assert _paths.SUPERVISORCTL not in wanted.files(container([], "5-1", paths=(_paths.START,)))
+def test_the_supervisorctl_of_an_earlier_release_causes_no_change():
+    paths = (_paths.START, _paths.NODE_CONF, _paths.ON_START, _paths.SUPERVISORCTL)
+    generation = container([], "5-1", paths[:-1])["generation"]
+    result = container(WHOLE_COMMAND, generation, paths)
+    assert (result["generation"], result["wanted"]["remove"]) == (generation, [])
+    assert _pending.requested_changes(result["node"]) == []
 
 
 @pytest.mark.parametrize(
@@ -273,9 +276,7 @@ def moved_container(saved, port=None, corrected=False, environment=None):
 def test_a_saved_command_with_harmless_managed_options_is_corrected_without_a_restart():
     before, result = moved_container([])
     assert result["generation"] == before and _pending.requested_changes(result["node"]) == ["corrections"]
-    assert {original_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {
-        *result["wanted"]["target"]["files"]
-    }
+    assert {original_command.PATH} <= {*wanted.files(result)} & {*result["wanted"]["target"]["files"]}
     assert _paths.START not in wanted.files(result)
     assert _pending.requested_changes(moved_container([], corrected=True)[1]["node"]) == []
 
