@@ -10,7 +10,7 @@ import typing as t
 
 from ....module_utils._cluster.work_queue import Result
 from ....module_utils._observation.logged_errors import board_in
-from .._activity import Tally
+from .._activity import MAX_GAP, Tally
 from .._view import ClusterView
 from . import _logs, _shares, _trainings
 from ._workers import Work
@@ -23,6 +23,8 @@ TALLY_SECONDS = 1800.0
 _FAILED = re.compile(r"Training (failed: |subprocess error|data too small|data still corrupt)|Refusing from-random")
 # RingRift also reports a tournament that it skips for lack of models in this way.
 _SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
+# This stands in place of a stream. The failure is kept so that no later check reads it from a log again.
+_BEFORE_GAP = "(before a gap)"
 
 _Key = tuple[str, str, str, bool]
 
@@ -36,7 +38,7 @@ def updated(view: ClusterView, work: Work) -> list[Tally]:
         # A time in the future was measured with a wrong clock.
         return -TALLY_SECONDS < work.now - tally["last_at"] < max(_shares.LONG_PERIODS)
 
-    known = _by_key(filter(is_recent, view.earlier["results"]))
+    known = _by_key(filter(is_recent, _earlier_results(view, work.now)))
     # The queue only has an item's last attempt, and lacks a training that took long. The nodes show those.
     sources = [_by_key(filter(is_recent, source)) for source in (_from_queue(work), _from_nodes(view, work))]
     for key in dict.fromkeys([*sources[0], *sources[1]]):
@@ -46,6 +48,17 @@ def updated(view: ClusterView, work: Work) -> list[Tally]:
         for tally in _without_duplicates(queued, own):
             _add(tally, tallies)
     return sorted((tally for tallies in known.values() for tally in tallies), key=lambda tally: tally["last_at"])
+
+
+def _earlier_results(view: ClusterView, now: float) -> list[Tally]:
+    """Return the results of earlier checks. After a gap, a failure only counts if it has already made a stream fail.
+
+    The successes in a gap are unknown, so the failures on its two sides don't show that a stream kept failing.
+    """
+    results = view.earlier["results"]
+    if now - max(view.earlier["check_times"], default=now) <= MAX_GAP:
+        return results
+    return [{**tally, "stream": tally["stream"] or _BEFORE_GAP} if tally["has_failed"] else tally for tally in results]
 
 
 def _by_key(tallies: t.Iterable[Tally]) -> dict[_Key, list[Tally]]:

@@ -122,6 +122,36 @@ def test_one_burst_among_successes_is_no_finding(cluster):
     assert not any([*cluster.play(1, {"error": "x", "count": 6}, {}), *cluster.play(8, {})])
 
 
+def sleep(cluster, hours):
+    """Let time pass without a check. The leader deletes its items meanwhile."""
+    for seen in cluster.all():
+        seen["time"] += hours * HOUR
+
+
+@pytest.mark.parametrize("hours", [2, 9])
+@pytest.mark.parametrize("kind", ["training", "gauntlet"])
+def test_bursts_on_both_sides_of_a_gap_are_no_lasting_failure(cluster, kind, hours):
+    burst = [{"kind": kind, "error": "x", "count": 6}, {"kind": kind}]
+    found = cluster.play(1, *burst)
+    sleep(cluster, hours)
+    found += cluster.play(1, *burst) + cluster.play(4, {"kind": kind})
+    assert not any(found)
+
+
+def test_failures_that_go_on_after_a_gap_alert_once_they_have_lasted(cluster):
+    ends = [{"kind": "gauntlet", "error": "x", "count": 6}, {"kind": "gauntlet"}]
+    cluster.play(1, *ends)
+    sleep(cluster, 9)
+    assert cluster.play(3, *ends) == [[], [], [(TYPE, None)]]
+
+
+def test_a_gap_does_not_resolve_a_stream_that_fails(cluster):
+    ends = [{"kind": "gauntlet", "error": "x", "count": 6}, {"kind": "gauntlet"}]
+    cluster.play(4, *ends)
+    sleep(cluster, 9)
+    assert cluster.play(1, *ends) == [[(TYPE, None)]]
+
+
 def test_abandoned_trainings_are_no_failures(cluster):
     training = {
         "has_failed": False,
