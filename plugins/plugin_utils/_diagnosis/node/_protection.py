@@ -77,7 +77,15 @@ def check_hangs(node: NodeView) -> t.Iterator[Finding]:
     elif now - hang["time"] <= _stalls.REPORTED_SECONDS or observation["health_error_kind"] == "timed_out":
         # If the new process hangs too, the traceback is the best clue to the cause.
         cause = "HANG_RECOVERED.recent"
-    yield _findings.make(cause, node.name, evidence, first=_commands.log_command(observation))
+    yield _findings.make(cause, node.name, evidence, first=_commands.quote_command(observation, _log_entry(hang)))
+
+
+def _log_entry(hang: Hang) -> str:
+    """Return a text that the log has where the hang ended: its innermost frame, its last line, or the keeper's."""
+    if hang["traceback"]:
+        # The beginning of a path also occurs in other entries.
+        return hang["traceback"][0].rpartition('", ')[2]
+    return next((line for line in reversed(hang["log"]) if line.strip()), "keeper: killing orchestrator")
 
 
 @for_each_node

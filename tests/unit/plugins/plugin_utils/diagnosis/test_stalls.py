@@ -5,6 +5,9 @@
 
 from __future__ import annotations
 
+import shlex
+import subprocess
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
@@ -143,6 +146,35 @@ def test_a_hang_with_an_idle_event_loop_blames_no_function(cluster, caller, is_b
     (finding,) = found(cluster, "HANG_RECOVERED")
     assert ("called by main" in finding["evidence"][0]) is is_blocked
     assert ("not blocked" in finding["evidence"][0]) is not is_blocked
+
+
+@pytest.mark.parametrize(
+    ("saved", "entry"),
+    [
+        (
+            {"traceback": ['File "/r/loops/disk.py", line 40 in measure']},
+            '  File "/r/loops/disk.py", line 40 in measure',
+        ),
+        ({"log": ["12:00:01 measuring '$HOME'", ""]}, "12:00:01 measuring '$HOME'"),
+        ({}, "2027-01-05 12:03:06 keeper: killing orchestrator 7: no response for 185 s (state S)"),
+    ],
+    ids=["traceback", "last lines", "nothing saved"],
+)
+def test_the_command_of_a_hang_finds_it_in_a_log_that_has_grown_since(cluster, tmp_path, saved, entry):
+    log = tmp_path / "orchestrator.log"
+    log.write_text(f"{entry}\n" + "INFO heartbeat\n" * 30000)
+    cluster[WORKER]["service"]["log_file"] = str(log)
+    hang = {"time": cluster[WORKER]["time"], "state": "S", "wait_channel": "0", "silent_seconds": 185}
+    last_hang = {**hang, "log": [], "traceback": [], **saved}
+    cluster[WORKER]["protection"] = {
+        "keeper": True,
+        "watcher": False,
+        "outdated_watcher": False,
+        "last_hang": last_hang,
+    }
+    (finding,) = found(cluster, "HANG_RECOVERED")
+    script = shlex.split(finding["first"])[-1]
+    assert entry in subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True).stdout
 
 
 @pytest.mark.parametrize("has_heartbeats", [True, False])
