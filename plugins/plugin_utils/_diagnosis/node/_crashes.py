@@ -46,6 +46,8 @@ START_SECONDS = 60.0
 _BUG = re.compile(
     r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'(NoneType|str|list|dict|int|float|bool)')"
 )
+# The keeper logs this, and the status, after every exit.
+KEEPER_EXIT_LINE = "the orchestrator has exited with"
 
 
 @for_each_node
@@ -134,8 +136,14 @@ def _crash_finding(node: NodeView, crashes: t.Sequence[Exit]) -> Finding:
 
 def _log_command(observation: Observation, crashes: t.Sequence[Exit]) -> Command | None:
     """Return the command that shows the last crash. The next process has written to the log since."""
-    error = crashes[-1]["error"] if crashes else None
-    return _commands.quote_command(observation, error) if error else _commands.log_command(observation)
+    quote = crashes[-1]["error"] if crashes else None
+    if not quote and (logged := last_logged(observation)):
+        quote = logged[0].partition(": ")[2]
+    if not quote and crashes and crashes[-1]["status"] is not None:
+        quote = f"{KEEPER_EXIT_LINE} {crashes[-1]['status']}"
+    if quote or orchestrator_processes(observation):
+        return _commands.quote_command(observation, quote)
+    return _commands.log_command(observation)
 
 
 def _rollback_command(change: LastChange) -> Command:
@@ -321,7 +329,7 @@ def _restarted_from_outside(node: str, observation: Observation) -> list[Finding
         return []
     duration = _text.format_duration(max(0.0, now - lifetimes[0][1]))
     evidence = f"restarted {len(lifetimes)} times in {duration} by `systemctl`, a signal to the keeper or a reboot"
-    show_log = _commands.log_command(observation)
+    show_log = _commands.quote_command(observation, KEEPER_EXIT_LINE)
     if observation["init"] == "systemd":
         # systemd logs these lines itself, wherever the orchestrator's output goes.
         show_log = _findings.command_on_node(

@@ -65,6 +65,23 @@ def test_crashes_count_without_systemd(cluster, facts, expected):
     assert all("last error: KeyError: 'x'" in finding["evidence"] for finding in findings)
 
 
+@pytest.mark.parametrize(
+    ("status", "log", "search"),
+    [
+        (1, ["RuntimeError: no space"], '-e "RuntimeError: no space"'),
+        (137, [], '-e "the orchestrator has exited with 137"'),
+        (None, [], "grep -ai -e error"),
+    ],
+    ids=["quoted from the log", "killed", "seen by a watcher"],
+)
+def test_a_crash_without_a_recorded_error_is_searched_in_the_log(cluster, status, log, search):
+    seen = crashing(cluster, test_failover.WORKER, [3000], status=status)
+    seen["journal"]["exits"][0]["error"] = None
+    seen["service"].update(log=log, log_file="/var/log/p2p.log")
+    (finding,) = apply(_crashes.find, "a", seen)
+    assert search in finding["first"]
+
+
 @pytest.mark.parametrize(("shortage", "severity"), [(None, "low"), ("Too many open files", "medium")])
 def test_a_single_crash_matters_after_a_lack_of_resources(cluster, shortage, severity):
     seen = crashing(cluster, test_failover.WORKER, [120])
