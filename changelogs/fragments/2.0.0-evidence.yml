@@ -19,3 +19,4 @@ bugfixes:
   - The daily message no longer says to watch a fault that a run has fixed.
   - A leader that has recovered from a crash loop is no longer reported as crashing.
   - Control characters in a node's paths and names are escaped in printed commands.
+  - The playbook ``protect.yml`` no longer says that it is done while nodes that need a repair, or can't be reached, are unprotected.

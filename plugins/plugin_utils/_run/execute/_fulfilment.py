@@ -127,7 +127,9 @@ class _LastCheck:
     def nodes_of(self, requested: t.Sequence[Goal]) -> list[str]:
         """Return the nodes that the request is about."""
         plan = self.plan
-        members = [name for name in plan.get("selected", self.state.nodes) if name in self.diagnosis["nodes"]]
+        # A protection only works on healthy nodes, but is asked of all.
+        names = self.state.nodes if "protect" in requested else plan.get("selected", self.state.nodes)
+        members = [name for name in names if name in self.diagnosis["nodes"]]
         if self.state.rolls_back:
             undone = {name for name, work in plan["nodes"].items() if work["back"]}.union(plan["refused"])
             undone.update(filter(self._is_out_of_reach, plan.get("watchdogs_since", ())))
@@ -154,6 +156,8 @@ class _LastCheck:
             return self.held[name]
         if name in self.plan["refused"]:
             return {"reason": "skipped", "detail": "; ".join(self.plan["refused"][name])}
+        if name not in self.plan.get("selected", self.state.nodes):
+            return {"reason": "skipped", "detail": "it needs a repair first"}
         if outcome.restart.get("left") and not outcome.restart.get("recovered"):
             return {
                 "reason": "jobs",
@@ -178,9 +182,9 @@ class _LastCheck:
         return earlier is not None and _runs(observation) and earlier.isdisjoint(_processes(observation))
 
     def is_protected(self, name: str, _observation: Observation) -> bool:
-        """Return whether the node recovers by itself, and needs no repair."""
-        node = self.diagnosis["nodes"][name]
-        return node.get("protected") is True and name not in self.needs_work
+        """Return whether the node recovers by itself, and needs none of the repairs that the run was to make."""
+        lacks_repair = name in self.needs_work and name in self.plan.get("selected", self.state.nodes)
+        return self.diagnosis["nodes"][name].get("protected") is True and not lacks_repair
 
     def is_rolled_back(self, name: str, observation: Observation) -> bool:
         """Return whether the node has the files to which the rollback leads."""
