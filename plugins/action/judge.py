@@ -53,7 +53,6 @@ from ..plugin_utils._run.inputs import (
 
 OPTIONS = {
     "observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK},
-    "all_files": {"type": "bool", "default": False},
     "early": {"type": "bool", "default": False},
 }
 
@@ -124,7 +123,7 @@ class ActionModule(_task_context.RunAction):
 
     def _evaluate_check(self, state: RunState, task_vars: Variables) -> ActionResult:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
-        check = _Check(self, state, task_vars, arguments["observed"] == FIRST_CHECK, arguments["all_files"])
+        check = _Check(self, state, task_vars, arguments["observed"] == FIRST_CHECK)
         if arguments["early"]:
             run_plan, lines = check.early_start()
         elif check.is_first and state.rolls_back:
@@ -143,11 +142,9 @@ class ActionModule(_task_context.RunAction):
 class _Check:
     """One check of the cluster. Each kind of run evaluates it differently, and describes its plan in lines of text."""
 
-    def __init__(
-        self, action: ActionModule, state: RunState, task_vars: Variables, is_first: bool, all_files: bool
-    ) -> None:
+    def __init__(self, action: ActionModule, state: RunState, task_vars: Variables, is_first: bool) -> None:
         """Collect the results of the check."""
-        self.action, self.task_vars, self.all_files = action, task_vars, all_files
+        self.action, self.task_vars = action, task_vars
         self.is_first, self.state, self.setup = is_first, state, state.setup
         self.observed = _merged_checks(state, is_first)
         self.source = _task_context.hosts_file_path(action, task_vars)
@@ -272,7 +269,6 @@ class _Check:
             selected=[] if state.only_restarts_macs else None,
             saved=(self.digest, os.stat(self.source).st_mtime),
             check_mode=action._task.check_mode,
-            all_files=self.all_files,
             planned=[name for wave in saved_plan["waves"] for name in wave["nodes"]] if saved_plan else (),
             outside_files=_voter_hosts_files.reported_files([*state.outside_voters(), *state.outside_hosts_files()]),
             local_logs=_local_logs.read(os.path.expanduser("~")),

@@ -35,10 +35,6 @@ options:
       heartbeats of other nodes.
     type: bool
     default: false
-  all_files:
-    description: Whether to return the desired state of every node, even if it needs no change.
-    type: bool
-    default: false
 """
 
 EXAMPLES = r"""
@@ -109,8 +105,4 @@ nodes:
   description: The planned work on each node.
   type: dict
   returned: success
-wanted:
-  description: The desired state of each node.
-  type: dict
-  returned: with O(all_files)
 """

@@ -108,21 +108,6 @@ EXAMPLES = r"""
     bundle: "{{ bundle.path }}"
     sha256: "{{ bundle.sha256 }}"
     owner: ubuntu
-
-- name: Install a release of your own orchestrator
-  ringrift.p2p.orchestrator_release:
-    root: /home/ubuntu/ringrift/ai-service
-    release: "{{ packed.release }}"
-    bundle: "{{ packed.path }}"
-    sha256: "{{ packed.sha256 }}"
-    launcher: false
-    shared: [data, logs]
-    interpreter: /home/ubuntu/ringrift/ai-service/venv/bin/python
-    requirements: [requirements.txt]
-    owner: ubuntu
-  vars:
-    packed: "{{ query('ringrift.p2p.orchestrator_source', source='local', path='~/src/ringrift', shared=['data',
-    'logs']) | first }}"
 """
 
 RETURN = r"""

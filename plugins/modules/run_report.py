@@ -41,7 +41,7 @@ notes:
   - What it may destroy. Nothing. It adds a folder for each run and replaces the link C(latest).
 options:
   report:
-    description: A report from the filter P(ringrift.p2p.cluster_report#filter), to write instead of that of the run.
+    description: A report to write instead of that of the run.
       Deprecated.
     type: dict
   directory:

@@ -78,7 +78,7 @@ def keeper_holds_jobs(observation, planned_files):
 @_on_controller
 def pip_install(observation, arguments, replaces_torch):
     """Return the command that a finding suggests, from a part of an observation."""
-    complete = _module("_released._completion").observation(observation)
+    complete = importlib.import_module(f"{COLLECTION}.tests.support.completion").observation(observation)
     return str(_module("_diagnosis._commands").pip_install(complete, arguments, replaces_torch))
 
 

@@ -10,14 +10,12 @@ import types
 import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _retired_keys, _types
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
 
 # Objects that may have further keys.
-OPEN = (_types.ReportedFinding, _types.NodeSummary, _types.ReportedRun)
+OPEN = (_types.Activity, _types.ReportedFinding, _types.NodeSummary, _types.ReportedRun)
 PLAIN = {str: {"type": "string"}, bool: {"type": "boolean"}, int: {"type": "integer", "minimum": 0}}
 PLAIN.update({float: {"type": "number"}, object: {}, t.Any: {}})
-RETIRED = {_types.Activity: _retired_keys.RETIRED_ACTIVITY}
-EmptyMap = t.Annotated[dict[str, object], "no longer tracked, and always empty", {"maxProperties": 0}]
 
 
 def of(kind: t.Any, objects: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -53,7 +51,7 @@ def of(kind: t.Any, objects: dict[str, t.Any]) -> dict[str, t.Any]:
 
 
 def _record(kind: t.Any, objects: dict[str, t.Any]) -> dict[str, t.Any]:
-    hints = {**t.get_type_hints(kind, include_extras=True), **dict.fromkeys(RETIRED.get(kind, ()), EmptyMap)}
+    hints = t.get_type_hints(kind, include_extras=True)
     optional = {name for name, hint in hints.items() if t.get_origin(hint) is t.NotRequired}
     return {
         "type": "object",

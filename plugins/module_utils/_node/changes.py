@@ -17,7 +17,7 @@ ChangeKind = t.Literal[
     # It only prepares or cleans up after another change.
     "routine",
     "other",
-    # An earlier release or a released filter has passed on only the sentence.
+    # An earlier release has stored only the sentence.
     "unknown",
 ]  # fmt: skip
 

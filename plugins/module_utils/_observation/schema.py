@@ -596,8 +596,6 @@ class Observation(t.TypedDict):
     logged_trainings: list[LoggedTraining]
     # A run keeps the worker from claiming new work.
     is_cordoned: bool
-    # This is always None. Release 1.6.0 has offered it.
-    games_unchanged_since: float | None
     forced_leader: bool | None
     # This maps each live peer that the run did not expect to its address.
     unexpected: dict[str, str]

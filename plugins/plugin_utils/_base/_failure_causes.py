@@ -309,11 +309,6 @@ def cause_of_launch_error(error: str) -> FailureCause | None:
     return _OLD_PYTHON if error.lower().startswith("syntaxerror") else None
 
 
-def all_causes() -> list[FailureCause]:
-    """Return every cause that a failure can have."""
-    return [*map(_for_jump_host, KNOWN_CAUSES), *KNOWN_CAUSES, _NO_SHELL]
-
-
 def host_key_command(output: str) -> Command | None:
     """Return the command that removes a changed host key, if ssh's output reports one and includes the host."""
     host = re.search(r"host key for (\S+) has changed", output, re.IGNORECASE)

@@ -409,11 +409,10 @@ def find_misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dic
 
 def inconsistent_settings(run_options: t.Iterable[str], variables: t.Mapping[str, RawVariables]) -> list[str]:
     """Return the options of a run that differ between hosts, for example because only one group's file sets them."""
-    # A deprecated stage keeps its result as p2p_plan.
     return [
         name
         for name in run_options
-        if name not in ("p2p_maintenance", "p2p_plan")
+        if name != "p2p_maintenance"
         and len({repr(to_builtin(host_variables.get(name))) for host_variables in variables.values()}) > 1
     ]
 

@@ -30,10 +30,7 @@ class NodeTarget(_node_files.DesiredFiles):
 
 
 class DiagnosisContext(t.NamedTuple):
-    """The inputs of a diagnosis other than the observations. Reasons are sentences for the operator.
-
-    The field names are also keys of the `settings` argument of the filter `cluster_diagnosis`.
-    """
+    """The inputs of a diagnosis other than the observations. Reasons are sentences for the operator."""
 
     # The nodes that this run may change. None means all.
     scope: t.Collection[str] | None = None

@@ -24,7 +24,6 @@ from .._findings._findings import Finding
 from .._observation._facts import Observations
 from .._plan import _reachability
 from . import _gpus, _history, _protection, _resolution, _result, _snapshot, _verdict
-from ._retired_keys import with_retired_keys
 from ._run_types import ClusterSummary, PlanSummary, RestartRecord
 from ._types import (
     REPORT_SCHEMA,
@@ -191,7 +190,7 @@ def build(
     }
     history: FindingHistory = {"runs": [], "findings": {}}
     if "activity" in last:
-        history["activity"] = with_retired_keys(last["activity"])
+        history["activity"] = last["activity"]
     return with_history(
         {
             "schema": REPORT_SCHEMA,
@@ -249,7 +248,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
     report["history"] = {
         "runs": [*past["runs"], point][-_history.MAX_RUNS :],
         "findings": records,
-        "activity": with_retired_keys(activity),
+        "activity": activity,
         "checks": _checks.recorded(report, _record.of_report(earlier, past)),
         "checks_format": _record.FORMAT,
         "repeats": past["repeats"],

@@ -67,7 +67,7 @@ def _is_own(name: str) -> bool:
 def link_from_working_folder(report_folder: str, inventory: str) -> None:
     """Link `reports/latest` in the working folder to a report that was written to the default folder elsewhere.
 
-    Scripts that were written for earlier releases read it there. A read-only working folder is not an error.
+    The manual's commands read it there. A read-only working folder is not an error.
     """
     with contextlib.suppress(OSError):
         local_reports = os.path.join(_working_folder(), NAME)

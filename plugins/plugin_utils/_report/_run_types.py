@@ -412,8 +412,6 @@ class OptionalPart(t.TypedDict, total=False):
     look_again: bool
     # The nodes that tags have selected.
     selected: list[str]
-    # The desired state of every node, for the deprecated step `wanted` of the role `orchestrator`.
-    wanted: dict[str, dict[str, object]]
     # The action `judge` adds whether and why it failed, and the plan as lines of text.
     failed: bool
     # The evaluation has failed because of the request or the hosts file, and not because of a bug.

@@ -294,13 +294,6 @@ def without_hosts_file(work: NodeWork, node: _desired_state.DesiredNode) -> Node
     return {**work, "files": [entry for entry in work["files"] if not entry["path"].endswith(HOSTS_FILE_SUFFIX)]}
 
 
-def desired_state(node: _desired_state.DesiredNode) -> dict[str, object]:
-    """Return a node's desired state without secrets, for the deprecated step `wanted` of the role `orchestrator`."""
-    settings = node.settings
-    service = {**node.service(), "path": settings["path"], "user": settings["user"]}
-    return {"files": {key: value for key, value in node.generation.items() if key != "secrets"}, "service": service}
-
-
 def _is_only_unresponsive(node: _desired_state.DesiredNode, findings: list[Code], repairable: set[Code]) -> bool:
     """Return whether the node would need no restart if its orchestrator responded again."""
     return "SERVICE_HUNG" in findings and repairable <= _RESOLVED_BY_RECOVERY and not _pending.requested_changes(node)

@@ -104,8 +104,6 @@ def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
         part["model_fetch"] = fetch
     if chosen.unprotectable:
         part["unprotectable"] = chosen.unprotectable
-    if survey.inputs.all_files:
-        part["wanted"] = {name: _node_work.desired_state(node) for name, node in chosen.nodes.items()}
     return part
 
 

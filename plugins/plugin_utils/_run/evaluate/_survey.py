@@ -67,8 +67,6 @@ class EvaluationInputs(t.NamedTuple):
     check_mode: bool = False
     # The run has not waited for heartbeats yet, so the hosts file is not edited (`_early_start`).
     early: bool = False
-    # Include the desired state of all nodes, even of those that need no change.
-    all_files: bool = False
     # The nodes that tags have selected (`_tags`), if that has been decided.
     selected: t.Sequence[str] | None = None
     # This is the final evaluation of the run, which makes no more corrections.

@@ -86,9 +86,6 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
             values[name] = _rendered(action, raw_value)
         except ValueError as exc:
             render_errors.append(f"{name} can't be rendered: {exc}")
-    if isinstance(values.get("p2p_plan"), t.Mapping):
-        # The deprecated stage `diagnose` keeps its result under this name.
-        del values["p2p_plan"]
     valid, errors = _settings.validate(public_options, values)
     run_settings = t.cast(Settings, {**_role_options.default_settings(), **valid})
     errors += render_errors + _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)

@@ -15,8 +15,8 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._types imp
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._types import Cluster
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _wave_order
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._types import ClusterPlan
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released._completion import complete
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_types import RunPlan
+from ansible_collections.ringrift.p2p.tests.support.completion import complete
 
 
 def _completer(record: t.Any) -> t.Callable[..., t.Any]:

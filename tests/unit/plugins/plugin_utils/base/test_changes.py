@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _changes
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _filters
 
 RUN = {"id": "r1", "finished": "2026-01-25T03:00:00Z", "user": "alice", "controller": "laptop", "check_mode": False}
 RUN.update(started="2026-01-25T02:50:00Z", revision="ab", limit="")
@@ -20,40 +19,6 @@ def did(*words, **more):
 
 def steps(**results_by_node):
     return [step for node, results in results_by_node.items() for step in _changes.steps_of_tasks(node, results)]
-
-
-def test_the_released_filter_lists_every_registered_change_once_for_its_node():
-    edited = did("hosts file, g1.role: coordinator → gpu_training_primary", done_on="controller")
-    variables = {
-        # What runs once is registered on every host.
-        "v1": {"p2p_hosts_edited": edited, "orchestrator_configured": did(), "ansible_failed_result": did("not told")},
-        "g1": {
-            "p2p_hosts_edited": edited,
-            "orchestrator_installed": {"results": [did("installed release a"), did("installed release b")]},
-            "orchestrator_configured": did("wrote generation abc: /etc/a (created)"),
-            "p2p_leases": {"results": [did("took the lease")]},
-            "p2p_restarted": did("started the orchestrator, joined after 3 s", before={"pid": None}),
-            "p2p_rollback_foreseen": did("rolled back from generation abc"),
-            "some_setting": {"done": "no list of words"} and 7,
-        },
-    }
-    assert _filters.cluster_changes(variables, variables) == {
-        "controller": ["hosts file, g1.role: coordinator → gpu_training_primary"],
-        "g1": [
-            "installed release a",
-            "installed release b",
-            "wrote generation abc: /etc/a (created)",
-            "started the orchestrator, joined after 3 s",
-        ],
-    }
-
-
-def test_a_failed_restart_and_its_rollback_are_both_listed():
-    failed = did("stopped the orchestrator", failed=True, changed=True, msg="it did not join")
-    variables = {"v1": {"p2p_restarted": did("started what ran before"), "p2p_failed": {"result": failed}}}
-    assert _filters.cluster_changes(variables, variables) == {
-        "v1": ["started what ran before", "stopped the orchestrator", "failed: it did not join"]
-    }
 
 
 def test_the_audit_log_has_the_run_each_change_and_each_guard_verdict():

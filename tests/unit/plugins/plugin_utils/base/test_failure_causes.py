@@ -8,7 +8,6 @@ The messages were recorded with OpenSSH 9.2 and sudo 1.9.13, through ansible-cor
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _changes, _failure_causes, _module_output
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
 
 BANNER = "@" * 30
 CHANGED = f"""{BANNER}
@@ -105,8 +104,6 @@ def test_the_cause_is_found_anywhere_in_the_output(output, line, way_out):
     failed = {"unreachable": True, "msg": f"Failed to connect to the host via ssh: {output}"}
     failure = _changes.connection_failure(failed)
     assert line in failure.message and way_out in failure.cause.remedy
-    # The released filters pass on only the message.
-    assert _completion.failure(failure.message).cause.meaning == failure.cause.meaning
 
 
 @pytest.mark.parametrize(("error", "remedy"), [("SyntaxError: invalid syntax", "3.8"), ("", "getent passwd")])

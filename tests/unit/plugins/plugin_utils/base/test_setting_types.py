@@ -9,12 +9,9 @@ import types
 import typing as t
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.filter.cluster import FilterModule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _host_entry, _values
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options, _types
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 KINDS = {"int": int, "float": float, "bool": bool, "str": str, "path": str, "list": list, "dict": dict}
 OF_RUN = {name: option for name, option in _role_options.options("p2p").items() if not option.get("no_log")}
@@ -48,14 +45,6 @@ def test_a_setting_of_a_run_may_be_none_only_if_it_has_no_default():
 def test_the_tables_of_settings_have_only_settings():
     known = {*_role_options.options("p2p"), *_role_options.options("orchestrator")}
     assert {*_settings.RANGES, *_settings.DURATIONS, *_settings.NOT_PRECONDITIONS} <= known
-
-
-def test_the_released_diagnosis_gets_every_setting(monkeypatch):
-    passed = []
-    monkeypatch.setattr(_diagnosis, "diagnose", lambda *arguments: passed.append(arguments[3]) or {"nodes": {}})
-    filters = FilterModule().filters()
-    filters["cluster_diagnosis"](filters["cluster_file"](healthy.hosts_file(3), "hosts.yaml"), {}, {})
-    assert passed[0].keys() == _settings.Settings.__required_keys__
 
 
 def test_each_converted_key_of_a_hosts_entry_has_a_type():

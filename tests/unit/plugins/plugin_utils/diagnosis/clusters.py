@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis, _view
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.support import completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
 
 NOW = healthy.NOW
@@ -102,8 +102,8 @@ def _run_settings(given):
 def diagnose_only(observations, the_plan=None, the_cluster=None, unfiltered=None, **given):
     """Return the diagnosis from exactly these observations. `given` has limits and fields of the context."""
     hosts = partial.cluster(the_cluster or cluster())
-    context = _completion.context({"targets": targets(), **given})._replace(unfiltered=unfiltered or {})
-    planned, observed = _completion.plan(the_plan or plan(), hosts), _completion.observations(observations)
+    context = completion.context({"targets": targets(), **given})._replace(unfiltered=unfiltered or {})
+    planned, observed = completion.plan(the_plan or plan(), hosts), completion.observations(observations)
     return _diagnosis.diagnose(hosts, planned, observed, _run_settings(given), context)
 
 
@@ -124,5 +124,5 @@ def all_codes(result):
 def apply(rule, name, seen, host=None):
     """Return the findings of a rule for a cluster that consists of one node."""
     hosts = partial.cluster({"hosts": {name: {"name": name, "belongs": True, **(host or {})}}, "voters": []})
-    context = _completion.context({})
-    return list(rule(_view.build(hosts, _completion.plan({}, hosts), {name: seen}, SETTINGS, context)))
+    context = completion.context({})
+    return list(rule(_view.build(hosts, completion.plan({}, hosts), {name: seen}, SETTINGS, context)))

@@ -9,7 +9,7 @@ import copy
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.support import completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
     NODES,
@@ -56,8 +56,8 @@ def test_a_node_that_is_still_joining_is_not_restarted():
 def test_a_diagnosis_does_not_change_the_observations():
     observations = {name: partial.observation(observation(name)) for name in NODES}
     kept = copy.deepcopy(observations)
-    hosts, context = partial.cluster(cluster()), _completion.context({"targets": targets()})
-    _diagnosis.diagnose(hosts, _completion.plan(plan(), hosts), observations, SETTINGS, context)
+    hosts, context = partial.cluster(cluster()), completion.context({"targets": targets()})
+    _diagnosis.diagnose(hosts, completion.plan(plan(), hosts), observations, SETTINGS, context)
     assert observations == kept
 
 

@@ -24,7 +24,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _di
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.support import completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
 
 # `make attack` tries 100000.
@@ -170,7 +170,7 @@ def test_no_mutated_observation_breaks_a_run() -> None:
             except _validation.InvalidObservation as exc:
                 invalid[name] = _text.printable(str(exc), lines=False)
         planned = _plan.plan(cluster, seen, {})
-        context = _completion.context({"targets": targets, "invalid": invalid})
+        context = completion.context({"targets": targets, "invalid": invalid})
         result = _diagnosis.diagnose(cluster, planned, seen, _role_options.default_settings(), context)
         shown = json.dumps(result, ensure_ascii=False)
         # JSON escapes control characters.

@@ -9,7 +9,7 @@ import json
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.support import completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial, plan_clusters
 
 PINNED = {"pinned_seeds": plan_clusters.LAB_PINNED}
@@ -118,7 +118,7 @@ def coordinator(cluster, observations=None):
     """The planned coordinator, if all nodes answer."""
     if observations:
         observations = {name: {"health": {"node_id": name}, **observations.get(name, {})} for name in cluster["hosts"]}
-    planned = _plan.plan(cluster, _completion.observations(observations), {})
+    planned = _plan.plan(cluster, completion.observations(observations), {})
     assert [name for name, node in planned["nodes"].items() if node["coordinator"]] == [
         name for name in [planned["coordinator"]] if name
     ]
@@ -226,5 +226,5 @@ def test_incomplete_observations_can_be_planned_with():
         "nebius-h100-1": {"candidates": {"203.0.113.40:8770": None}},
         "vultr-a100-20gb": None,
     }
-    seen = _completion.observations(observations)
+    seen = completion.observations(observations)
     assert _plan.plan(cluster, seen, PINNED)["seeds"] == _plan.plan(cluster, {}, PINNED)["seeds"]

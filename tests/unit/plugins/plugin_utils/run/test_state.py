@@ -40,7 +40,7 @@ def variables_in(path):
 def files_with(words):
     """Return the controller's files that have one of these words."""
     paths = [path for folder in ("action", "plugin_utils") for path in (ROOT / "plugins" / folder).rglob("*.py")]
-    names = [str(path.relative_to(ROOT / "plugins")) for path in paths if "_released" not in path.parts]
+    names = [str(path.relative_to(ROOT / "plugins")) for path in paths]
     return {name for name in names if words_in(name) & words}
 
 

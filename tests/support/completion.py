@@ -1,11 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Complete the data that playbooks pass to the released filters.
-
-A playbook may build that data by hand and leave out any key that its release did not need. The rest of the controller
-relies on complete records, so the filters add the missing keys here.
-"""
+"""Build complete records from the few keys that a test cares about."""
 
 from __future__ import annotations
 
@@ -13,23 +9,25 @@ import functools
 import types
 import typing as t
 
-from ...module_utils._cluster.view import ClusterState, NodeState, View
-from ...module_utils._observation import schema
-from ...module_utils._observation.schema import Observation
-from ...module_utils._service.service_status import Service
-from ...module_utils._starts.mechanisms import CoordinatorSetting
-from .._base import _failure_causes
-from .._base._changes import TaskFailure
-from .._base._command import Command
-from .._diagnosis._types import DiagnosisContext, DiagnosisSummary, NodeDiagnosis, NodeTarget
-from .._findings import _catalogue, _findings
-from .._findings._findings import Finding
-from .._hosts_file._types import Cluster
-from .._node_files import _firewall
-from .._observation import _facts, _validation
-from .._plan._types import ClusterPlan, ExcludedSeed, ExclusionCause
-from .._report import _report
-from .._report._types import Report
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import ClusterState, NodeState, View
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import schema
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.service_status import Service
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import CoordinatorSetting
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _failure_causes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._changes import TaskFailure
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._command import Command
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._types import (
+    DiagnosisContext,
+    DiagnosisSummary,
+    NodeDiagnosis,
+    NodeTarget,
+)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import Finding
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._types import Cluster
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts, _validation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._types import ClusterPlan, ExcludedSeed, ExclusionCause
 
 Partial = t.Mapping[str, t.Any]
 _Record = t.TypeVar("_Record")
@@ -57,7 +55,6 @@ _DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
     (NodeState, "connected"): lambda given: given.get("answers") is not False,
     (NodeDiagnosis, "status"): lambda given: "ok" if given.get("connected") else "failed",
     (DiagnosisSummary, "quorum_status"): lambda given: "ok" if given["state"]["quorum"]["ok"] else "failed",
-    (Report, "observed"): lambda given: list(given["after"]["nodes"]),
 }
 
 
@@ -121,15 +118,15 @@ def plan(partial: Partial, cluster: Cluster) -> ClusterPlan:
 
 
 def failure(message: str, command: str | None = None) -> TaskFailure:
-    """Return the failure for a message of the filter `cluster_unreachable`, which passes on nothing but text."""
-    matching = (cause for cause in _failure_causes.all_causes() if message.startswith(f"{cause.meaning}: "))
+    """Return the failure that has this message."""
+    matching = (cause for cause in _failure_causes.KNOWN_CAUSES if message.startswith(f"{cause.meaning}: "))
     causes = sorted(matching, key=lambda cause: not cause.pattern.search(message))
     cause = causes[0] if causes else _failure_causes.find_cause(message)
     return TaskFailure(message, cause, Command(command, "changes") if command else None)
 
 
 def context(settings: Partial) -> DiagnosisContext:
-    """Return the parts of the argument `settings` of the filter `cluster_diagnosis` that are not limits."""
+    """Return the context of a diagnosis. `ways_out` has the command for each unreachable node."""
     fields = {key: value for key, value in settings.items() if key in DiagnosisContext._fields and value is not None}
     commands = settings.get("ways_out") or {}
     converters: dict[str, t.Callable[[str, t.Any], object]] = {
@@ -141,28 +138,3 @@ def context(settings: Partial) -> DiagnosisContext:
     for key in converters.keys() & fields.keys():
         fields[key] = {name: converters[key](name, value) for name, value in fields[key].items()}
     return DiagnosisContext(**fields)
-
-
-def report(partial: Partial) -> Report:
-    """Return a complete report. Any release may have written it."""
-    completed = {**partial, "run": _report.complete_run(partial["run"])}
-    for moment in ("before", "after"):
-        if snapshot := partial.get(moment):
-            problems = partial.get("problems") or ()
-            findings = [_with_cause_and_problem(finding, problems) for finding in snapshot["findings"]]
-            completed[moment] = {**snapshot, "findings": findings}
-    return complete(Report, completed)
-
-
-def _with_cause_and_problem(stored: t.Any, problems: t.Iterable[str]) -> Finding:
-    """Return a finding with the keys that reports of earlier releases lack."""
-    finding: Finding = stored.copy()
-    causes = _catalogue.causes_of(finding["code"])
-    if finding.get("cause_name") not in causes:
-        finding["cause_name"] = causes[0]
-    if finding["code"] == "UNREACHABLE" and "cause" not in finding and finding["evidence"]:
-        finding = {**_findings.with_cause(finding, failure(finding["evidence"][0]).cause), "remedy": finding["remedy"]}
-    matching = [line for line in problems if finding["code"] in line and (finding["node"] or "") in line]
-    if matching and "problem" not in finding:
-        finding["problem"] = matching[0]
-    return finding
