@@ -30,12 +30,14 @@ from ..plugin_utils._run.execute import (
     _soak,
     _waves,
 )
+from ..plugin_utils._run.execute._task_memory import TaskMemory
 from ..plugin_utils._run.inputs import (
     _heartbeat_wait,
     _inputs,
     _leases,
     _pause,
     _probe_plan,
+    _stated_request,
     _task_context,
     _voter_hosts_files,
 )
@@ -50,7 +52,7 @@ class ActionModule(_task_context.RunAction):
             "unheard": lambda: self._unheard(state, task_vars),
             "leaders": lambda: self._leaders(state, task_vars),
             "pause": lambda: self._pause(state),
-            "leases": lambda: self._leases(state),
+            "leases": lambda: self._leases(state, task_vars),
             "wave": lambda: _waves.next_wave(state, time.time(), self._task.check_mode),
             "soak": lambda: _soak.before_wave(state, time.time()),
             "processes": lambda: _soak.at_end(state, time.time()),
@@ -167,10 +169,15 @@ class ActionModule(_task_context.RunAction):
             "msg": f"Check mode, predicted result: {message}" if self._task.check_mode else message,
         }
 
-    def _leases(self, state: RunState) -> ActionResult:
+    def _leases(self, state: RunState, task_vars: Variables) -> ActionResult:
         """Decide whether the run holds enough leases."""
         refusal = _changes.failure_reason(state.controller_lease) if state.controller_lease.get("failed") else None
         refusal = refusal or _leases.refusal_reason(state.voter_leases, state.plan)
+        if not refusal:
+            memory = TaskMemory(
+                state, _task_context.hosts_file_path(self, task_vars), task_vars["groups"].get("p2p", ())
+            )
+            memory.begin_work(_stated_request.typed_settings()[1])
         return {
             "refused": refusal or "",
             "other_run": _leases.describe_other_run([state.controller_lease, *state.voter_leases]),

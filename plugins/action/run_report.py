@@ -43,6 +43,7 @@ from ..plugin_utils._run.execute import (
     _soak,
     _waves,
 )
+from ..plugin_utils._run.execute._task_memory import TaskMemory
 from ..plugin_utils._run.inputs import _command_line, _inputs, _stated_request, _task_context
 
 OPTIONS: dict[str, object] = {
@@ -68,8 +69,9 @@ class ActionModule(_task_context.ControllerAction):
             return _written(arguments["report"], arguments["audit"], given)
         state = RunState.load(task_vars)
         judgement, setup = state.plan, state.setup
+        memory = TaskMemory(state, _task_context.hosts_file_path(self, task_vars), task_vars["groups"].get("p2p", ()))
         if state.awaited:
-            return {**_finished(*_after_wait(state), judgement), "cordoned": _cordon.active(state)}
+            return {**_finished(*_after_wait(state, memory), judgement), "cordoned": _cordon.active(state)}
         report, audit = self._made(state, task_vars)
         other = state.only_diagnoses or state.rolls_back or state.recovers
         preview = self._task.check_mode and not other
@@ -81,6 +83,7 @@ class ActionModule(_task_context.ControllerAction):
             os.getppid(),
             forget=not (state.only_diagnoses or self._task.check_mode),
         )
+        report["run"]["open_tasks"] = memory.after_run(report)
         # The alert goes first, because the disk may be full.
         try:
             message = self._send_message(report, setup["settings"], task_vars)
@@ -233,7 +236,7 @@ class ActionModule(_task_context.ControllerAction):
         return report, [] if diagnose_only else _changes.audit_events(state.steps(), run, summary)
 
 
-def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
+def _after_wait(state: RunState, memory: TaskMemory) -> tuple[Report, ActionResult]:
     """Check the cluster, and replace that check's report with one about the whole request."""
     settings, run_id = state.setup["settings"], state.setup["run"]["id"]
     directory, output = _report_files.directory_of(settings), _later_runs.diagnose()
@@ -257,6 +260,7 @@ def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
         current = _report_files.commits_in(report["after"])
         seen = _inputs.observations({**state.others(), **state.checks()})
         _set_undo(run, _update_runs.find(commit, {}, current, _past_runs(state, run), seen))
+    run["open_tasks"] = memory.after_run(report)
     audit = _changes.audit_events(steps, run, {"problems": report["problems"]}) if steps else []
     return report, _written(report, audit, settings)
 

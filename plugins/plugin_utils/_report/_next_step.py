@@ -13,7 +13,7 @@ from .._base._request import Request, option
 from .._base._settings import TASKS
 from .._findings import _catalogue
 from .._findings._catalogue import Trait
-from . import _request, _result, _verdict
+from . import _open_tasks, _request, _result, _verdict
 from ._report import CLUSTER, FindingGroup, grouped, has_work
 from ._snapshot import checked_none, missing_nodes, quorum_status
 from ._types import ClusterSnapshot, Goal, Report, ReportedRun, SetupStep
@@ -63,10 +63,14 @@ def next_step(report: Report) -> NextStep:
     run, step = report["run"], _with_keep_trainings(_choose_step(report), report)
     if _is_repetition(step, report):
         step = NextStep(f"{step.why.rstrip('.:')}. Until that is done, another run has the same result.")
-    elif run.get("secret_options") and step.continues:
-        step = step._replace(why=f"{step.why.rstrip('.:')}. Add your -e {', '.join(run['secret_options'])} again")
+    elif step.continues:
+        step = step._replace(why=_with_secrets(step.why, run.get("secret_options", ())))
     command = for_same_cluster(step.command, run) if step.command.startswith("ansible") else step.command
     return step._replace(why=_request.respelled(step.why, run.get("playbook_folder")), command=command)
+
+
+def _with_secrets(why: str, names: t.Sequence[str]) -> str:
+    return f"{why.rstrip('.:')}. Add your -e {', '.join(names)} again" if names else why
 
 
 def step_for(group: FindingGroup, report: Report) -> NextStep:
@@ -149,7 +153,7 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     refused = next((group for group in findings.manual if group["cause_name"] == "NO_WORK.refused"), None)
     if is_done and refused:
         return _manual_step(refused)
-    if is_done and run["limit"] and "update" in _goals(run) and run["progress"].get("others", True):
+    if is_done and _has_other_nodes(run):
         return _continuation("Update the other nodes", _unlimited(run))
     if is_done and request.leader and missing and _are_unmanaged(missing, report):
         returns = f"When {_text.compact_names(missing)} starts again, it will act as a second leader"
@@ -179,6 +183,11 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
             "which gives it its present role, or set `status: offline` for it."
         )
     return SETUP_STEPS[run["setup_step"]] if is_done and "setup_step" in run else NextStep("nothing")
+
+
+def _has_other_nodes(run: ReportedRun) -> bool:
+    """Return whether an update has been tried on some nodes, and others lack its commit."""
+    return bool(run["limit"] and "update" in _goals(run) and run["progress"].get("others", True))
 
 
 def _outdated_leader_step(group: FindingGroup) -> NextStep:
@@ -226,20 +235,6 @@ def _held_step(run: ReportedRun, request: Request) -> NextStep:
     return _continuation("Run this again when the commit has had its trial", request, True)
 
 
-def _blocked_step(report: Report) -> NextStep | None:
-    """Return the step for a request that only skipped nodes and nodes in maintenance keep from being fulfilled."""
-    run, names = report["run"], _result.remaining(report, "skipped", "maintenance")
-    if (
-        not names
-        or _result.remaining(report, "unknown", "failed")
-        or run.get("failed")
-        or _goals(run) in ([], ["protect"])
-    ):
-        return None
-    action = "End the maintenance of" if names == _result.remaining(report, "maintenance") else "Resolve the reason for"
-    return _rerun(f"{action} {_text.join_names(names, 3)}, then finish the request", run, True)
-
-
 def _are_unmanaged(names: t.Iterable[str], report: Report) -> bool:
     mapped = report["cluster"]["nodes"]
     return all(name in mapped and mapped[name]["provider"] in _providers.UNMANAGED for name in names)
@@ -258,9 +253,19 @@ def _split_step(report: Report, findings: _OpenFindings) -> NextStep:
 
 
 def _choose_step(report: Report) -> NextStep:
-    """Return the step for the first condition that holds. The most urgent conditions come first."""
-    run, after, findings = report["run"], report["after"], _OpenFindings(report)
-    request = _request.of(run)
+    """Return the step of the first rule that applies."""
+    findings = _OpenFindings(report)
+    steps = (rule(report, findings) for rule in _RULES)
+    return next(filter(None, steps), None) or _remaining_work(report)
+
+
+def _is_preview(run: ReportedRun) -> bool:
+    return run["check_mode"] and not (run["diagnose_only"] or _request.of(run).task == "recover" or run.get("refused"))
+
+
+def _blocked_run(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Handle an outdated plan, another run and a pause."""
+    run = report["run"]
     if run.get("plan_moved"):
         return _new_plan_step(run)
     if run.get("other_run"):
@@ -269,101 +274,190 @@ def _choose_step(report: Report) -> NextStep:
         # This blocks every run, and only the person who has set it may end it.
         why = "Runs are paused. Ask whoever paused them to end the pause, then check again"
         return NextStep(why, _catalogue.DIAGNOSE, True)
-    older_file = findings.has("HOSTS_FILE_OLDER") and (
-        findings.outage() or findings.is_split or request.leader or request.gone or run.get("refusal")
-    )
+    return None
+
+
+def _older_hosts_file(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Fetch the nodes' newer hosts file. A run that must edit the hosts file is refused until then."""
+    run, request = report["run"], _request.of(report["run"])
+    needs_edit = findings.outage() or findings.is_split or request.leader or request.gone or run.get("refusal")
     # The Mac's restart brings the voters' file with it.
     is_mac_restart = findings.second_mac and request.task == "restart" and not request.leader
-    if older_file and not is_mac_restart:
-        # A run that must edit the hosts file is refused until then.
-        return _split_step(report, findings) if findings.second_mac else findings.step_of("HOSTS_FILE_OLDER")
-    if run.get("required_step"):
-        why, *command = run["required_step"]
-        # Advice without a command is about this request.
-        if not command:
-            return (_preview_again if run["check_mode"] else _rerun)(why, run, True)
+    if not (findings.has("HOSTS_FILE_OLDER") and needs_edit) or is_mac_restart:
+        return None
+    return _split_step(report, findings) if findings.second_mac else findings.step_of("HOSTS_FILE_OLDER")
+
+
+def _required_step(report: Report, _findings: _OpenFindings) -> NextStep | None:
+    """Pass on the step that the run itself has found."""
+    run = report["run"]
+    if not run.get("required_step"):
+        return None
+    why, *command = run["required_step"]
+    if command:
         return NextStep(why, _command.of_required_step(run["required_step"]))
-    is_request = (
-        _goals(run)
-        or request.variables
-        or request.leader
-        or request.revision
-        or request.busy
-        or request.busy_wait
-        or run.get("kind") == "update"
-        or run["rollback"]
-    )
-    is_preview = run["check_mode"] and not (run["diagnose_only"] or request.task == "recover" or run.get("refused"))
-    has_plan = report["changes"] and not (report["stopped"] or checked_none(after))
-    if is_preview and (is_request or report["reached"]) and has_plan:
+    # Advice without a command is about this request.
+    return (_preview_again if run["check_mode"] else _rerun)(why, run, True)
+
+
+def _previewed_changes(report: Report, _findings: _OpenFindings) -> NextStep | None:
+    """Make the changes of a preview, unless it was a plain repair that would not reach its goal."""
+    run = report["run"]
+    is_plain = _request.of(run)._replace(nodes=(), gone=(), plan="", tag_options=()) == Request()
+    is_request = _goals(run) or not is_plain or run.get("kind") == "update"
+    has_plan = report["changes"] and not (report["stopped"] or checked_none(report["after"]))
+    if _is_preview(run) and (is_request or report["reached"]) and has_plan:
         return _continuation("Make these changes", _request.after_preview(run))
-    if request.leader in _result.remaining(report, "jobs") and not after["leader_agreed"]:
-        why = f"{run['leader']} can't take over without losing its jobs. To give them up, run this"
+    return None
+
+
+def _lost_leadership(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Restore quorum and a single leader, without which no task can finish."""
+    run, after, leader = report["run"], report["after"], _request.of(report["run"]).leader
+    if leader in _result.remaining(report, "jobs") and not after["leader_agreed"]:
+        why = f"{leader} can't take over without losing its jobs. To give them up, run this"
         return _continuation(why, _request.remainder(run)._replace(busy="restart"))
-    outage = findings.outage()
-    if outage:
+    if outage := findings.outage():
         return _manual_step(outage)
     if findings.second_mac or (_has_two_leaders(after) and report["reached"] and not run["check_mode"]):
         return _split_step(report, findings)
-    busy = [name for group in findings.groups if group["code"] == "BUSY" for name in group["nodes"]]
-    waiting = _result.remaining(report, *_result.WAITING) if "progress" in run else busy
+    return None
+
+
+def _running_jobs(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Finish the request on the nodes that only need time."""
     if _result.remaining(report, "skipped", "unknown", "maintenance") and not _result.remaining(report, "jobs"):
         # The voters wait for workers that need the operator.
-        waiting = []
-    if waiting:
-        return _waiting_step(report, waiting)
-    if blocked := _blocked_step(report):
-        return blocked
-    if report["reached"]:
-        if not after["leader_agreed"] and not run["rollback"]:
-            why = "Repair the other workers, then the voters"
-            return _continuation(why, _unlimited(run))
-        if findings.has("NOT_STARTED"):
-            return findings.step_of("NOT_STARTED")
-        return _after_success(report, findings)
-    # Only the operator can restore quorum. If no voter can be reached at all, that comes first.
+        return None
+    busy = [name for group in findings.groups if group["code"] == "BUSY" for name in group["nodes"]]
+    waiting = _result.remaining(report, *_result.WAITING) if "progress" in report["run"] else busy
+    return _waiting_step(report, waiting) if waiting else None
+
+
+def _own_obstacle(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Resolve what has kept a task from its remaining nodes, before any advice about other nodes."""
+    run, remaining = report["run"], _result.remaining(report)
+    if not remaining or _goals(run) in ([], ["protect"]) or run.get("refusal"):
+        return None
+    troubled = set(_result.remaining(report, "unknown", "failed"))
+    if not (troubled or run.get("failed")):
+        names = _result.remaining(report, "skipped", "maintenance")
+        action = (
+            "End the maintenance of" if names == _result.remaining(report, "maintenance") else "Resolve the reason for"
+        )
+        return _rerun(f"{action} {_text.join_names(names, 3)}, then finish the request", run, True)
+    if findings.has("QUORUM_AT_RISK") or checked_none(report["after"]) or run["check_mode"]:
+        return None
+    for group in findings.manual:
+        if group["severity"] in _catalogue.SEVERE and troubled.intersection(group["nodes"]):
+            return _manual_step(findings.cause_of(group))
+    return _rerun("Fix the problems above, then run this again to finish the remaining work", run)
+
+
+def _earlier_task(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Finish a task of an earlier run, once this run's own request and all severe findings are dealt with."""
+    run = report["run"]
+    is_busy = _result.status(report) in ("refused", "failed") or _result.remaining(report) or _has_other_nodes(run)
+    has_severe = any(
+        group["severity"] in _catalogue.SEVERE and group["code"] not in _STANDING_RISKS for group in findings.groups
+    )
+    if is_busy or has_severe or run.get("refused") or not report["after"]["leader_agreed"]:
+        return None
+    unchecked = _verdict.coverage_of(report)["unchecked"]
+    for task in _open_tasks.of_earlier_runs(run):
+        # A run could do nothing for a node in maintenance, or for one whose outage is muted.
+        if any(unchecked.get(name, "limit") == "limit" for name in task["nodes"]):
+            why = f"{_open_tasks.sentence(task)}. Finish it"
+            return NextStep(
+                _with_secrets(why, task["secret_options"]), PlaybookCommand(Request.from_stored(task["request"]))
+            )
+    return None
+
+
+def _reached_goal(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Go on after a run without problems."""
+    if not report["reached"]:
+        return None
+    if not report["after"]["leader_agreed"] and not report["run"]["rollback"]:
+        return _continuation("Repair the other workers, then the voters", _unlimited(report["run"]))
+    if findings.has("NOT_STARTED"):
+        return findings.step_of("NOT_STARTED")
+    return _after_success(report, findings)
+
+
+def _missing_voters(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Restore quorum, which only the operator can. If no voter can be reached at all, that comes first."""
+    after = report["after"]
     at_risk = any(group["code"] == "QUORUM_AT_RISK" for group in findings.manual)
     if at_risk and (after["connected"] > 0 or not findings.has("UNREACHABLE")):
         return findings.step_of("QUORUM_AT_RISK")
     if checked_none(after) and (findings.has("UNREACHABLE") or findings.has("CONTROLLER_OFFLINE")):
         return findings.step_of("UNREACHABLE" if findings.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
     # A voter that can't be reached may keep the others from restarting.
-    if run.get("refused") and findings.has("QUORUM_UNKNOWN") and findings.has("UNREACHABLE"):
+    if report["run"].get("refused") and findings.has("QUORUM_UNKNOWN") and findings.has("UNREACHABLE"):
         return findings.step_of("UNREACHABLE")
+    return None
+
+
+def _same_request(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Follow up on a preview, and on a run that could work on none of its nodes."""
+    run, task = report["run"], _request.of(report["run"]).task
     # Repeating `protect` would skip the same nodes again.
-    if request.task == "protect" and findings.protected_by_run and not findings.protected_in_place:
+    if task == "protect" and findings.protected_by_run and not findings.protected_in_place:
         return findings.protection_step()
-    if run["check_mode"]:
-        if run.get("refused") or (report["stopped"] and not report["changes"]):
-            return _preview_again("Fix the problems above, then check again", run)
-        if request.task == "recover":
-            return _continuation("If you accept what may be lost, run", _request.after_preview(run))
-    if run.get("refused"):
+    if run["check_mode"] and (run.get("refused") or (report["stopped"] and not report["changes"])):
+        return _preview_again("Fix the problems above, then check again", run)
+    if run["check_mode"] and task == "recover":
+        return _continuation("If you accept what may be lost, run", _request.after_preview(run))
+    if run.get("refused") or run.get("refusal"):
         return _rerun("Fix the problems above, then run this again", run)
+    return None
+
+
+def _open_findings(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Repair what a check has found, or name what no run repairs."""
+    run, request = report["run"], _request.of(report["run"])
     if (run["diagnose_only"] or run["check_mode"]) and findings.has_work and findings.repairable:
-        blocker = findings.blocking_repair(is_preview)
-        return (
-            _manual_step(findings.cause_of(blocker))
-            if blocker
-            else _continuation("Repair the cluster", _request.after_preview(run))
-        )
+        if blocker := findings.blocking_repair(_is_preview(run)):
+            return _manual_step(findings.cause_of(blocker))
+        return _continuation("Repair the cluster", _request.after_preview(run))
     # Either the run has tried a repair, or there was nothing that it could do.
-    worst = findings.worst()
-    if worst:
+    if worst := findings.worst():
         return _manual_step(findings.cause_of(worst))
     if findings.has("STARTING") and not findings.has_work:
         why = "Some nodes are still starting. Check again in a few minutes"
         if run["check_mode"]:
             return _preview_again(why, run, True)
         return _continuation(why, Request("diagnose", request.nodes, variables=request.variables), True)
+    return None
+
+
+def _remaining_work(report: Report) -> NextStep:
+    run = report["run"]
     # A repeat with the same tags would leave the same work undone.
-    if request.tag_options and not report["stopped"]:
-        return _continuation(
-            "To finish the remaining work, run without the tags", _request.remainder(run)._replace(tag_options=())
-        )
+    if _request.of(run).tag_options and not report["stopped"]:
+        why = "To finish the remaining work, run without the tags"
+        return _continuation(why, _request.remainder(run)._replace(tag_options=()))
     if _result.status(report) == "done":
         return NextStep("Repair the cluster", _catalogue.STABILIZE)
     return _rerun("Fix the problems above, then run this again to finish the remaining work", run)
+
+
+# The most urgent rule comes first.
+_RULES = (
+    _blocked_run,
+    _older_hosts_file,
+    _required_step,
+    _previewed_changes,
+    _lost_leadership,
+    _running_jobs,
+    _own_obstacle,
+    _earlier_task,
+    _reached_goal,
+    _missing_voters,
+    _same_request,
+    _open_findings,
+)
 
 
 class _OpenFindings:
@@ -482,4 +576,4 @@ def _new_plan_step(run: ReportedRun) -> NextStep:
 
 def _unlimited(run: ReportedRun) -> Request:
     request = _request.without_restart(_request.remainder(run))._replace(nodes=())
-    return request if request.task in TASKS else request._replace(task="stabilize")
+    return request if request.task in TASKS else request._replace(task="stabilize", survivors=())

@@ -79,6 +79,17 @@ def newest_report(directory: str, before: str) -> EarlierReport | None:
     return next(_earlier_reports(directory, before, MAX_FOLDERS_TRIED), None)
 
 
+def last_change_before_2(directory: str, before: str) -> EarlierReport | None:
+    """Return the report of the last run that was no check, if no release since 2.0.0 has written a report yet."""
+    for report in _earlier_reports(directory, before, _history.MAX_RUNS):
+        run = report.get("run")
+        if not isinstance(run, dict) or "request" in run:
+            return None
+        if "progress" in run and not (run["check_mode"] or run.get("refusal") or run.get("continues")):
+            return report
+    return None
+
+
 def measured_restarts(directory: str, before: str) -> dict[str, list[float]]:
     """Return the durations in seconds of each node's restarts in the last runs before the run `before`."""
     durations: dict[str, list[float]] = {}

@@ -22,6 +22,7 @@ from . import (
     _layout,
     _next_step,
     _node_table,
+    _open_tasks,
     _protection,
     _report,
     _request,
@@ -98,6 +99,7 @@ def report_lines(
         "why": [_respelled(line, run) for line in _console.reason_lines(_unexplained(report))],
         "note": run.get("notes", []),
         "error": [f"p2p_fail_on: {_text.join_names(failing, 3)}"] if failing else [],
+        "task": [f"{_open_tasks.sentence(task)}." for task in _open_tasks.of_earlier_runs(run)],
         "runs": run.get("unfinished", []),
         "message": [notification] if notification else [],
     }

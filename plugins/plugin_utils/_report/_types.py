@@ -117,6 +117,17 @@ class WaitedNode(t.TypedDict):
     free_after: t.Annotated[int | None, "the seconds until its jobs had ended; null: they had not"]
 
 
+class OpenTask(t.TypedDict):
+    """A task that is not fulfilled on some nodes."""
+
+    run: t.Annotated[str, "the last run that has worked on it"]
+    started: str
+    request: t.Annotated[StoredRequest, "what finishes it"]
+    nodes: t.Annotated[list[str], "the nodes that remain"]
+    commit: t.Annotated[str, "the commit that an update brings or a rollback takes away; empty: unknown"]
+    secret_options: t.Annotated[list[str], "the secret settings after -e, which `request` omits"]
+
+
 class _RequestBefore2(t.TypedDict):
     """Reports before 2.0.0 have these keys instead of `request`."""
 
@@ -151,6 +162,7 @@ class ReportedRun(RunInfo, _RequestBefore2):
     playbook_folder: t.NotRequired[t.Annotated[str, "the folder of the playbook, if its path was typed"]]
     stored_busy: t.NotRequired[t.Annotated[str, "the value of `p2p_busy`, if a file sets it"]]
     progress: t.NotRequired[Progress]
+    open_tasks: t.NotRequired[t.Annotated[list[OpenTask], "the unfinished tasks after this run, the newest first"]]
     failed: t.NotRequired[t.Annotated[bool, "a step has failed; a skipped node is no failure"]]
     refusal: t.NotRequired[t.Annotated[list[str], "why the whole run was refused before it changed anything"]]
     first_run: t.NotRequired[t.Annotated[str, "the first run of an update that has taken several"]]

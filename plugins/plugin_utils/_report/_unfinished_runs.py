@@ -21,7 +21,7 @@ PREFIX = ".unfinished-"
 PLAYBOOKS = ("protect", "recover", "rollback", "rotate", "stabilize", *TASKS)
 
 
-def _process(pid: int) -> list[object]:
+def process_identity(pid: int) -> list[object]:
     """Return what distinguishes a process from any later one with the same PID."""
     holder = identity(pid)
     return [holder["boot_id"], holder["pid_start"]]
@@ -29,7 +29,13 @@ def _process(pid: int) -> list[object]:
 
 def mark(directory: str, playbook: str, pid: int) -> None:
     """Record that the process `pid` runs a playbook. A run does not depend on this, so errors are ignored."""
-    record = {formats.KEY: FORMAT, "playbook": playbook, "started": time.time(), "pid": pid, "process": _process(pid)}
+    record = {
+        formats.KEY: FORMAT,
+        "playbook": playbook,
+        "started": time.time(),
+        "pid": pid,
+        "process": process_identity(pid),
+    }
     with contextlib.suppress(OSError):
         os.makedirs(directory, exist_ok=True)
         files.write(os.path.join(directory, f"{PREFIX}{pid}.json"), json.dumps(record).encode())
@@ -46,7 +52,7 @@ def describe(directory: str, own_pid: int, *, forget: bool) -> list[str]:
             record = json.loads(path.read_bytes())
             if record[formats.KEY] != FORMAT:
                 continue
-            is_running = record["process"] == _process(record["pid"])
+            is_running = record["process"] == process_identity(record["pid"])
             run = f"The {record['playbook']} of {_last_day.clock(record['started'], now)}"
             if not is_running:
                 sentences.append(f"{run} was killed or failed before its report. Its work may be unfinished.")

@@ -13,7 +13,7 @@ from ..._base._request import PLAYBOOKS, Playbook, Request
 from ..._base._settings import Settings
 from ..._node_files import _role_options
 from ..._report import _request
-from . import _command_line, _tags, _task_settings
+from . import _command_line, _tags, _task_settings, _typed_variables
 
 
 def task_of(action: ActionBase) -> Playbook:
@@ -29,7 +29,12 @@ def build(task: Playbook, settings: Settings, task_vars: Variables) -> Request:
         _request.words(str(task_vars.get("ansible_limit") or "")),
         tag_options=tuple(_tags.as_options(*_tags.Tags.of(task_vars).for_repairs(settings["p2p_use_tags"]))),
     )
-    return request.with_variables(**typed_settings()[0])._replace(
+    typed = typed_settings()[0]
+    # A diagnosis only warns about these, but the repair that it offers would refuse them.
+    if task == "diagnose":
+        for name in _typed_variables.unread(task, typed, {task_vars["inventory_hostname"]: task_vars}):
+            del typed[name]
+    return request.with_variables(**typed)._replace(
         leader=settings["p2p_leader"] or "",
         gone=tuple(settings["p2p_gone"]),
         survivors=tuple(settings["p2p_survivors"] if task == "recover" else ()),

@@ -62,8 +62,13 @@ def problems(
     playbook, *others = playbooks
     if others:
         return errors, []
-    unread = [*_settings_of_other_playbooks(playbook, typed), *_revision_without_update(playbook, typed, variables)]
-    return (errors, unread) if playbook in READ_ONLY_PLAYBOOKS else (errors + unread, [])
+    messages = list(unread(playbook, typed, variables).values())
+    return (errors, messages) if playbook in READ_ONLY_PLAYBOOKS else (errors + messages, [])
+
+
+def unread(playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]) -> dict[str, str]:
+    """Return a message for each typed setting that has no effect on the playbook."""
+    return dict([*_settings_of_other_playbooks(playbook, typed), *_revision_without_update(playbook, typed, variables)])
 
 
 def _is_off(value: object) -> bool:
@@ -95,18 +100,21 @@ def _unknown_names(
             yield f"{name} is neither a setting of ringrift.p2p nor one of Ansible's. Correct or remove it."
 
 
-def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[str]:
+def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[tuple[str, str]]:
     for name, playbooks in _READ_BY.items():
         if name in typed and playbook not in playbooks and not (_is_off(typed[name]) and str(typed[name]) != "0"):
-            yield (f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
+            yield (name, f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
     fixed = _FIXED_BY_TASK.get(playbook)
     if fixed and fixed in typed and _is_off(typed[fixed]):
-        yield (f"{fixed}={typed[fixed]} contradicts {playbook}. For a repair only, run `{_catalogue.STABILIZE}`.")
+        yield (
+            fixed,
+            f"{fixed}={typed[fixed]} contradicts {playbook}. For a repair only, run `{_catalogue.STABILIZE}`.",
+        )
 
 
 def _revision_without_update(
     playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]
-) -> t.Iterator[str]:
+) -> t.Iterator[tuple[str, str]]:
     revision = typed.get("orchestrator_revision")
     if not revision or playbook == "update":
         return
@@ -117,7 +125,7 @@ def _revision_without_update(
     )
     if not deploys or playbook in ("rollback", "uninstall"):
         command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision={revision}"
-        yield (f"orchestrator_revision has no effect without an update. Run `{command}`.")
+        yield ("orchestrator_revision", f"orchestrator_revision has no effect without an update. Run `{command}`.")
 
 
 def _maintenance_of_named_node(

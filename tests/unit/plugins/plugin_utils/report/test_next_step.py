@@ -215,3 +215,33 @@ def test_a_failover_ends_with_the_warning_that_the_former_leader_returns():
     )
     report["cluster"]["nodes"][WORKER]["provider"], report["reached"] = "mac", True
     assert f"When {WORKER} starts again, it will act as a second leader" in _next_step.next_step(report).why
+
+
+@pytest.mark.parametrize(
+    ("causes", "advice"), [({"DISK_LOW.full": OTHER}, "Fix the problems"), ({"DISK_LOW.full": WORKER}, "DISK_LOW")]
+)
+@pytest.mark.parametrize("reached", [False, True])
+def test_the_obstacle_of_a_task_comes_before_advice_about_other_nodes(causes, advice, reached):
+    progress = {
+        "goals": ["update"],
+        "nodes": [WORKER, OTHER],
+        "remaining": {WORKER: {"reason": "failed", "detail": ""}},
+    }
+    step = step_with(causes, reached=reached, request=UPDATE, progress=progress, failed=True, lasting=[OTHER])
+    assert step.why.startswith(advice)
+
+
+def test_a_refusal_is_followed_neither_by_its_own_command_nor_by_general_advice():
+    step = step_with({"DISK_LOW.full": OTHER}, reached=False, request=UPDATE, refusal=["It is refused."])
+    assert step.why.startswith("Fix the problems above")
+    assert not step.command
+
+
+@pytest.mark.parametrize(
+    ("causes", "is_offered"),
+    [({}, True), ({"UNPROTECTED": OTHER}, True), ({"DISK_LOW.full": OTHER}, False), ({"MAINTENANCE": WORKER}, False)],
+)
+def test_an_unfinished_task_follows_severe_findings_and_needs_a_node_to_work_on(causes, is_offered):
+    task = {"run": "r0", "started": "", "request": UPDATE, "nodes": [WORKER], "commit": "", "secret_options": ["token"]}
+    step = step_with(causes, diagnose_only=True, open_tasks=[task])
+    assert (step.command == f"{PLAYBOOK}update" and "Add your -e token again" in step.why) is is_offered

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which tasks are still unfinished after a run, and on which nodes. Pure.
+
+Only the tasks are remembered whose remainder no finding shows: a node on the wrong commit is still healthy.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._cluster.view import epoch_seconds
+from ...module_utils._observation.schema import Observation
+from .._base import _text
+from .._base._request import Playbook, Request
+from .._base._settings import TASKS
+from .._observation import _facts
+from . import _request
+from ._types import OpenTask, ReportedRun
+
+# These decide which code and files a node has, so the later one counts.
+_CHOOSE_FILES: tuple[Playbook, ...] = ("update", "rollback", "uninstall")
+REMEMBERED = (*_CHOOSE_FILES, "restart")
+
+
+def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTask | None:
+    """Return what a run has left of its task. `commit` is the one that an update brings or a rollback takes away."""
+    request = _request.remainder(run)
+    nodes = sorted((name for name in run["progress"]["remaining"] if name in managed), key=_text.natural_key)
+    if request.task not in REMEMBERED or not nodes:
+        return None
+    # The operator has agreed to these for the cluster as it was then.
+    request = request._replace(
+        leader="",
+        gone=(),
+        busy="" if run.get("busy") == "restart" else request.busy,
+        variables=tuple(item for item in request.variables if item[0] != "p2p_switched_off"),
+    )
+    return {
+        "run": run["id"],
+        "started": run["started"],
+        "request": request.stored(),
+        "nodes": nodes,
+        "commit": commit,
+        "secret_options": run.get("secret_options", []),
+    }
+
+
+def after_later_run(task: OpenTask, run: ReportedRun, checked: t.Collection[str]) -> OpenTask:
+    """Return an earlier task without the nodes that a later one has taken over. That has checked these nodes."""
+    earlier, later, progress = Request.from_stored(task["request"]), _request.of(run), run["progress"]
+    taken: set[str] = set()
+    if later.task in (*TASKS, "rollback", "protect"):
+        taken.update(run.get("lasting", ()))
+    if later.task == earlier.task or later.task in _CHOOSE_FILES and earlier.task in _CHOOSE_FILES:
+        taken.update(progress["nodes"])
+    if earlier.task == "uninstall" and later.task in ("setup", "protect"):
+        taken.update(progress["nodes"])
+    if earlier.task == later.task == "rollback" and earlier.run == later.run:
+        # Its progress omits the nodes that have nothing to undo.
+        taken.update(checked)
+    has_other_code = later.task in _CHOOSE_FILES and progress["nodes"] and progress.get("commit") != task["commit"]
+    if earlier.task == "update" and has_other_code:
+        # The operator has turned away from the commit.
+        taken.update(task["nodes"])
+    task = with_nodes(task, [name for name in task["nodes"] if name not in taken])
+    if earlier.rolls_back and (run.get("lasting") or run.get("hosts_file")):
+        # On the other nodes, it would now undo the later run too.
+        task["request"] = earlier._replace(nodes=tuple(task["nodes"])).stored()
+    return task
+
+
+def with_nodes(task: OpenTask, nodes: t.Sequence[str]) -> OpenTask:
+    """Return the task with these remaining nodes. A limit shrinks with them, because it must only name members."""
+    request = Request.from_stored(task["request"])
+    request = request._replace(nodes=tuple(nodes)) if request.nodes else request
+    return {**task, "nodes": list(nodes), "request": request.stored()}
+
+
+def is_fulfilled(task: OpenTask, observation: Observation, checked_at: float) -> bool:
+    """Return whether a node shows the result of a task, whoever has brought that about."""
+    software, kind = observation["orchestrator"], task["request"]["task"]
+    commits = {software["revision"], software["running_revision"] or software["revision"]}
+    if kind == "restart":
+        # The node's clock may differ from the controller's, so only ages are compared.
+        started_at, age_of_task = (
+            observation["running"]["started_at"],
+            checked_at - (epoch_seconds(task["started"]) or 0),
+        )
+        return started_at is not None and observation["time"] - started_at < age_of_task
+    if kind == "update":
+        runs = bool(_facts.orchestrator_processes(observation))
+        return runs and commits == {task["commit"]} and not software["stale_files"]
+    if kind == "rollback":
+        return bool(task["commit"]) and commits.isdisjoint((task["commit"], None))
+    is_managed = observation["written"]["generation"] or observation["running"]["generation"]
+    return not (is_managed or observation["disabled_watchdogs"] or "written" in observation["errors"])
+
+
+def of_earlier_runs(run: ReportedRun) -> list[OpenTask]:
+    """Return the unfinished tasks besides the run's own, which its result describes."""
+    return [task for task in run.get("open_tasks", ()) if task["started"] != run["started"]]
+
+
+def sentence(task: OpenTask) -> str:
+    """Return which task is unfinished, and where."""
+    nodes = _text.join_names(task["nodes"], 3)
+    return f"The {task['request']['task']} of the run {task['run']} is not finished on {nodes}"

@@ -1,0 +1,183 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keep the unfinished tasks in a file beside the reports.
+
+They are not part of a report's history, because a scheduled check that begins during a task has the newer report.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import typing as t
+
+from ....module_utils._cluster.view import epoch_seconds
+from ....module_utils._node import files, formats
+from ..._base import _regular_file
+from ..._base._request import Request
+from ..._report import _open_tasks, _report, _report_files, _request, _snapshot, _unfinished_runs
+from ..._report._types import OpenTask, Report, ReportedRun
+from .._state import RunState
+from ..inputs import _inputs
+from . import _fulfilment
+
+FILE, FORMAT = "tasks.json", 1
+
+
+class Entry(t.TypedDict):
+    """An unfinished task in the file."""
+
+    task: OpenTask
+    # Several clusters may share the folder.
+    hosts_file: str
+    # The run's process. Nobody needs to be reminded of a task that is still running.
+    pid: int
+    process: str
+
+
+class TaskMemory:
+    """The unfinished tasks of one cluster, as one run updates them. No run fails because of this file."""
+
+    def __init__(self, state: RunState, hosts_file: str, managed: t.Container[str]) -> None:
+        """Prepare the access. Only the `managed` nodes are remembered, because findings show what a Mac lacks."""
+        self.state, self.hosts_file, self.managed = state, os.path.realpath(hosts_file), managed
+        self.directory, self.run_id = _report_files.directory_of(state.setup["settings"]), state.setup["run"]["id"]
+
+    def begin_work(self, secret_options: list[str]) -> None:
+        """Remember the whole task before its first change, because an interrupted run writes no report."""
+        state = self.state
+        if state.is_check_mode or state.continues:
+            return
+        run = {
+            **state.setup["run"],
+            "request": state.request.stored(),
+            "progress": _fulfilment.progress(state),
+            "undoes": state.plan.get("undoes", ""),
+            "busy": state.setup["settings"]["p2p_busy"],
+            "secret_options": secret_options,
+        }
+        with self._edited() as entries:
+            self._add_run(entries, _report.complete_run(run), is_abandoned=False)
+
+    def after_run(self, report: Report) -> list[OpenTask]:
+        """Store what remains after a run. Return the unfinished tasks, the newest first."""
+        state, run = self.state, report["run"]
+        has_no_effect = run["diagnose_only"] or run["check_mode"] or run.get("refusal")
+        is_blind = _snapshot.checked_none(report["after"]) and not report["changes"]
+        with self._edited() as entries:
+            entries[:] = [entry for entry in entries if entry["task"]["run"] != self.run_id]
+            self._forget_fulfilled(entries)
+            if not (has_no_effect or is_blind or state.continues):
+                self._add_run(entries, run, _has_failed_commit(report))
+        tasks = []
+        for entry in reversed(entries):
+            is_running = entry["pid"] != os.getppid() and entry["process"] == _process(entry["pid"])
+            members = [name for name in entry["task"]["nodes"] if name in state.setup["expected"]]
+            if members and entry["hosts_file"] == self.hosts_file and not is_running:
+                tasks.append(_open_tasks.with_nodes(entry["task"], members))
+        return tasks
+
+    def _forget_fulfilled(self, entries: list[Entry]) -> None:
+        """Remove the nodes that show the result of their task, or are no longer members."""
+        setup, observations = self.state.setup, _inputs.observations(self.state.checks())
+        # A request to retire a node may only be a preview.
+        members, checked_at = (
+            {*setup["expected"], *self.state.request.gone},
+            epoch_seconds(setup["run"]["started"]) or 0,
+        )
+        for entry in self._earlier(entries):
+            task = entry["task"]
+            done = {name for name, seen in observations.items() if _open_tasks.is_fulfilled(task, seen, checked_at)}
+            entry["task"] = _open_tasks.with_nodes(task, [name for name in task["nodes"] if name in members - done])
+
+    def _earlier(self, entries: t.Iterable[Entry]) -> list[Entry]:
+        return [item for item in entries if item["hosts_file"] == self.hosts_file and item["task"]["run"] < self.run_id]
+
+    def _add_run(self, entries: list[Entry], run: ReportedRun, is_abandoned: bool) -> None:
+        # The report after a long wait has the ID of its last check.
+        run = {**run, "id": self.run_id}
+        commit = self._commit_of(run)
+        for entry in self._earlier(entries):
+            entry["task"] = _open_tasks.after_later_run(entry["task"], run, _inputs.observations(self.state.checks()))
+            if is_abandoned and entry["task"]["request"]["task"] == "update":
+                entry["task"]["nodes"] = []
+        task = None if is_abandoned else _open_tasks.left_by(run, self.managed, commit)
+        if task:
+            entries.append(
+                Entry(task=task, hosts_file=self.hosts_file, pid=os.getppid(), process=_process(os.getppid()))
+            )
+
+    def _commit_of(self, run: ReportedRun) -> str:
+        """Return the commit that an update brings, or that of the update which a rollback undoes."""
+        undone = _request.remainder(run).run
+        report = _report_files.read(self.directory, undone) if undone else None
+        return _report_files.commit_of(report["run"]) if report else run["progress"].get("commit", "")
+
+    def _migrated(self) -> list[Entry]:
+        """Return the task that the last run of a release before 2.0.0 has left. Only its report has that."""
+        report = _report_files.last_change_before_2(self.directory, self.run_id)
+        if not report or _has_failed_commit(report):
+            return []
+        task = _open_tasks.left_by(report["run"], self.managed, self._commit_of(report["run"]))
+        return [Entry(task=task, hosts_file=self.hosts_file, pid=0, process="")] if task else []
+
+    @contextlib.contextmanager
+    def _edited(self) -> t.Iterator[list[Entry]]:
+        """Yield the entries, and store their changes. A check may do the same at the same time."""
+        path = os.path.join(self.directory, FILE)
+        with contextlib.ExitStack() as stack:
+            with contextlib.suppress(OSError):
+                os.makedirs(self.directory, exist_ok=True)
+                folder = os.open(self.directory, os.O_RDONLY)
+                stack.callback(os.close, folder)
+                fcntl.flock(folder, fcntl.LOCK_EX)
+            stored = read(path)
+            before = json.dumps(stored)
+            entries = [] if stored is None else stored or self._migrated()
+            yield entries
+            entries[:] = [entry for entry in entries if entry["task"]["nodes"]]
+            if stored is not None and json.dumps(entries) != before:
+                with contextlib.suppress(OSError):
+                    files.write(path, json.dumps({formats.KEY: FORMAT, "tasks": entries}, indent=2).encode(), 0o600)
+
+
+def read(path: str) -> list[Entry] | None:
+    """Return the entries of the file, or None if a later release has written it. A damaged file has none."""
+    try:
+        stored = json.loads(_regular_file.read(path))
+        if stored[formats.KEY] != FORMAT:
+            return None
+        return [_checked(entry) for entry in stored["tasks"]]
+    except (OSError, ValueError, LookupError, TypeError, AttributeError):
+        return []
+
+
+def _checked(entry: t.Any) -> Entry:
+    """Return a stored entry with the right types. Raises an error that `read` handles if that is impossible."""
+    stored, request = entry["task"], Request.from_stored(entry["task"]["request"])
+    if request.task not in _open_tasks.REMEMBERED or not request.command_line():
+        raise ValueError(request.task)
+    task = OpenTask(
+        run=str(stored["run"]),
+        started=str(stored["started"]),
+        request=request.stored(),
+        nodes=[str(name) for name in stored["nodes"]],
+        commit=str(stored["commit"]),
+        secret_options=[str(name) for name in stored["secret_options"]],
+    )
+    return Entry(task=task, hosts_file=str(entry["hosts_file"]), pid=int(entry["pid"]), process=str(entry["process"]))
+
+
+def _process(pid: int) -> str:
+    return json.dumps(_unfinished_runs.process_identity(pid))
+
+
+def _has_failed_commit(report: Report) -> bool:
+    """Return whether an update has failed in a way that its commit may have caused. It must not be offered again."""
+    run = report["run"]
+    has_failed_start = any(restart["outcome"] == "rolled back" for restart in report["restarts"])
+    is_suspect = has_failed_start or run.get("required_step") or "waited" in run
+    return _request.of(run).task == "update" and bool(run.get("failed") and is_suspect)
