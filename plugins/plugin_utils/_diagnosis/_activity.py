@@ -66,6 +66,7 @@ class Abandonments(t.TypedDict):
 
     nodes: t.Annotated[dict[str, float], "when each node last did"]
     time_limit: t.Annotated[float, "the seconds after which the last one did"]
+    commit: t.Annotated[str | None, "the last commit that is known to abandon them"]
     delivered_at: t.Annotated[float | None, "when a training that took longer last delivered its model"]
 
 

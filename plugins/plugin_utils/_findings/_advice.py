@@ -15,7 +15,7 @@ ObstacleName = t.Literal[
     "awaits_leader", "leader_stalled", "raft_needs_voters", "election_fails",
     "voter_replaced", "voters_not_installed", "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
     "voters_unverified", "voters_slow", "voters_removed", "voters_lost", "voters_abstain",
-    "voters_beyond_limit", "voters_in_maintenance", "model_is_gone",
+    "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -57,6 +57,13 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         "that <leader> can log in to the node over SSH with the `ssh_key` of its entry.",
         DIAGNOSE,
         fails_run=False,
+    ),
+    "code_is_new": Obstacle(
+        "The workers have been updated since. Check again when a long training has ended, which shows whether the new "
+        "code delivers it.",
+        DIAGNOSE,
+        fails_run=False,
+        waits=True,
     ),
     "change_failed": Obstacle(
         "The requested change has failed in this run. Fix the new code or settings before you run `stabilize` with "

@@ -17,6 +17,7 @@ from ....module_utils._service import work_log
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._findings import Finding
+from ..._observation import _facts
 from .._activity import Abandonments, Model
 from .._view import ClusterView
 from ._workers import Work, work_of
@@ -38,7 +39,10 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
             f"[worker_pull] _run_once() timed out after {known['time_limit']:g} s during a training",
             f"on {_text.join_names(names, SHOWN_NODES)}, last {age} ago",
         ]
-        yield _findings.make("NO_WORK.training_abandoned", None, evidence)
+        finding = _findings.make("NO_WORK.training_abandoned", None, evidence)
+        commits = {_running_commit(view.observed[name]) if name in view.observed else None for name in names}
+        is_updated = known["commit"] and commits.isdisjoint((known["commit"], None))
+        yield _findings.with_obstacle(finding, "code_is_new") if is_updated else finding
     pushed = [
         f"{name}: {file['path']}"
         for name, node in view.observed.items()
@@ -47,6 +51,10 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     ]
     if pushed:
         yield _findings.make("NO_WORK.training_pushed", None, pushed[:SHOWN_NODES])
+
+
+def _running_commit(node: Observation) -> str | None:
+    return node["orchestrator"]["running_revision"] or node["orchestrator"]["revision"]
 
 
 def _still_abandons(known: Abandonments, name: str) -> bool:
@@ -89,11 +97,16 @@ def updated(view: ClusterView, work: Work) -> Abandonments | None:
     found = sorted((*event, name) for name, node in view.observed.items() for event in _events(node, work, name))
     if not (earlier or found):
         return None
-    known = earlier or Abandonments(nodes={}, time_limit=0.0, delivered_at=None)
-    nodes = {name: moment for name, moment in known["nodes"].items() if name in view.members}
-    for moment, _limit, name in found:
-        nodes[name] = max(moment, nodes.get(name, 0.0))
-    return {**known, "nodes": nodes, "time_limit": found[-1][1] if found else known["time_limit"]}
+    known = Abandonments(nodes={}, time_limit=0.0, commit=None, delivered_at=None)
+    known.update(earlier or known)
+    known["nodes"] = {name: moment for name, moment in known["nodes"].items() if name in view.members}
+    for moment, time_limit, name in found:
+        node, known["time_limit"] = view.observed[name], time_limit
+        known["nodes"][name] = max(moment, known["nodes"].get(name, 0.0))
+        # The log also has the abandonments of earlier processes.
+        if node["time"] - moment <= (_facts.process_age(node) or 0.0):
+            known["commit"] = _running_commit(node)
+    return known
 
 
 def _events(node: Observation, work: Work, name: str) -> t.Iterator[tuple[float, float]]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _mutes
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import (
     HOUR,
@@ -190,6 +191,25 @@ def test_a_long_training_that_arrives_resolves_it_until_the_next_abandonment(clu
     assert [cluster.check(), cluster.check(HOUR)] == [[], []]
     claim(cluster, 301, is_abandoned=True)
     assert cluster.check() == [ABANDONED]
+
+
+def test_after_an_update_the_remedy_is_only_asked_for_again_if_the_new_code_abandons_too(cluster):
+    def start(commit, ago):
+        cluster.worker["orchestrator"].update(revision=commit, running_revision=commit)
+        for process in _facts.orchestrator_processes(cluster.worker):
+            process["started_at"] = cluster.now - ago
+
+    def asks_for_remedy():
+        assert cluster.check() == [ABANDONED]
+        return "run_timeout" in cluster.findings[0]["remedy"]
+
+    start("a" * 40, HOUR)
+    claim(cluster, 900, is_abandoned=True)
+    assert asks_for_remedy()
+    start("b" * 40, 400)
+    assert not asks_for_remedy()
+    claim(cluster, 350, is_abandoned=True)
+    assert asks_for_remedy()
 
 
 def test_a_pushed_training_is_a_medium_finding_and_its_model_is_fetched(cluster):
