@@ -305,9 +305,7 @@ class _Check:
             changes_no_node = action._task.check_mode or state.only_diagnoses or keeps_nodes
             if changes_no_node or inputs.previews is not None:
                 return False
-            # New secrets are saved even for an outdated plan. Otherwise each plan would be made for different ones.
-            starts_round = self.is_first and setup["settings"]["p2p_rotation"]
-            return not (starts_round and self._with_plan(run_plan)[0].get("moved"))
+            return not (self.is_first and self._beyond_saved_plan(run_plan))
 
         file = _secrets_file.SecretsFile(setup["settings"], self.source, action._loader)
         run_plan = _secrets_file.evaluate_with_secrets(file, setup, self.observed, evaluate, self.is_first, is_applied)
@@ -329,19 +327,25 @@ class _Check:
         # The Mac follows that leader with the voters' newer file.
         return not (facts.older_file and not facts.is_leader_edited)
 
+    def _beyond_saved_plan(self, run_plan: RunPlan) -> list[str]:
+        """Describe what the run would do without the agreement of the plan that it follows, if there is one."""
+        settings = self.setup["settings"]
+        saved_plan = _task_context.plan_to_follow(settings)
+        if not saved_plan:
+            return []
+        current = _preconditions.collect(run_plan, self.observed, settings["p2p_busy"])
+        return _preconditions.differences(saved_plan["premises"], current)
+
     def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
-        """Return the run plan and its description. If the saved plan no longer applies, the run plan has no work."""
+        """Return the run plan and its description. If it exceeds the saved plan, the run plan has no work."""
         saved_plan = _task_context.plan_to_follow(self.setup["settings"])
-        if not (saved_plan or run_plan["act"] or run_plan["refused"]):
-            return run_plan, []
+        if saved_plan and (differences := self._beyond_saved_plan(run_plan)):
+            return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
+        lines = [f"follows  the plan {saved_plan['id']}"] if saved_plan and not run_plan.get("refusals") else []
+        if not (run_plan["act"] or run_plan["refused"] or run_plan.get("model_fetch")):
+            return run_plan, lines
         # The Macs have lines of their own.
         plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}}, self.observed)
-        differences = _preconditions.differences(saved_plan["premises"], plan["premises"]) if saved_plan else []
-        if saved_plan and (mac := _mac_plan.due(run_plan)) and mac not in saved_plan["nodes"]:
-            differences.append(f"{mac} would restart, which the plan does not include")
-        if saved_plan and differences:
-            return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
-        lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []
         is_brief = not (self.action._task.check_mode or self.state.only_diagnoses)
         lines += [
             *_plan_text.lines(plan, is_brief, shares_file=bool(run_plan.get("hosts_paths"))),

@@ -12,8 +12,7 @@ description:
   - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
   - Compares the hosts file, the variables of each host and the observations of all nodes. Returns what is wrong, which
     nodes the run works on, what it does there, and in which order.
-  - If C(p2p_plan) is set, checks that the plan's preconditions still hold. If one has changed, the run does nothing,
-    and RV(moved) gives the reason.
+  - If C(p2p_plan) is set and the run would do more than that plan, it does nothing, and RV(moved) gives the reason.
   - Uses the results of M(ringrift.p2p.begin) and M(ringrift.p2p.observe). Runs on the controller, once for all hosts.
 author:
   - RingRift P2P contributors (@ringrift)
@@ -60,7 +59,7 @@ plan_lines:
   elements: str
   returned: success
 moved:
-  description: The preconditions of the plan that have changed, one sentence each. In that case, the run does nothing.
+  description: What the run would do beyond its saved plan, one sentence each. In that case, the run does nothing.
   type: list
   elements: str
   returned: if there are any

@@ -125,18 +125,6 @@ OptionSpecs = t.Mapping[str, OptionSpec]
 # Ansible variables that have not been validated.
 RawVariables = t.Mapping[str, object]
 
-# Settings that don't affect what a run does to the cluster. Changing any other one invalidates a saved plan.
-NOT_PRECONDITIONS = (
-    "p2p_plan",
-    "p2p_fail_on",
-    "p2p_muted_findings",
-    "p2p_reports_directory",
-    "p2p_evidence",
-    "p2p_run",
-    "p2p_use_tags",
-    "p2p_idle_limit",
-    "p2p_check_interval",
-)
 # {setting: (smallest, largest)}. Argument specifications can't express ranges.
 RANGES = {
     "p2p_window": (2, 3600),

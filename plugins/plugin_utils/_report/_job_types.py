@@ -11,6 +11,8 @@ from ...module_utils._service.busy import Harm, JobKind
 
 # No training is at risk; only one that starts after the plan is; or some are, or may be.
 TrainingRisk = t.Literal["none", "if_started", "possible"]
+# `unknown` stands for jobs that could not be checked, and `new` for any job that starts during the run.
+ResultKind = t.Literal["training", "gauntlet", "export", "other", "selfplay", "unknown", "new"]
 
 
 class HarmedJob(t.TypedDict):

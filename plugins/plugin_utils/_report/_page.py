@@ -95,7 +95,7 @@ def _template(name: str) -> jinja2.Template:
 
 def plan_as_html(plan: SavedPlan, path: str = "PLAN") -> str:
     """Render `plan.html`. `path` is the location of the plan's JSON file."""
-    work = bool(plan["nodes"] or plan["hosts_file"])
+    work = bool(plan["nodes"] or plan["hosts_file"] or plan["models"])
     return _template("plan.html.j2").render(
         plan=_text.sanitize(plan),
         path=shlex.quote(path),

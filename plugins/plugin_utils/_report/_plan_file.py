@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Build and read `plan.json`: what a run would do, and the preconditions of that plan. Pure."""
+"""Build and read `plan.json`: what a run would do, and what a run that follows it may do. Pure."""
 
 from __future__ import annotations
 
+import hashlib
 import json
 import statistics
 import typing as t
@@ -12,19 +13,17 @@ import typing as t
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node.files import FileState
 from ...module_utils._observation.schema import HostsFile, Observation
-from ...module_utils._service.operation import plan_stop_and_start
 from .._base import _text
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
 from .._findings._findings import Finding
-from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
 from .._plan import _wave_order
 from . import _console, _preconditions
-from ._run_types import NodeWork, RunPlan, RunSetup, canaries, keeps_planned_order, skipped_at_once
+from ._run_types import RunPlan, RunSetup, canaries, keeps_planned_order, skipped_at_once
 from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
-NEW_PLAN_ADVICE = "make a new one: `ansible-playbook ringrift.p2p.plan`"
+NEW_PLAN_ADVICE = "make a new one with `ansible-playbook ringrift.p2p.plan`, or with `--check` in place of p2p_plan"
 # How long a restart takes a node out of the cluster, measured with RingRift's orchestrator.
 DEFAULT_RESTART_SECONDS = 30.0
 RestartTimes = t.Mapping[str, t.Sequence[float]]
@@ -44,8 +43,7 @@ def read(content: bytes, path: str) -> SavedPlan:
     """Parse and verify a saved plan. Raises PlanFileError."""
     try:
         plan = json.loads(content)
-        signed_part = {key: value for key, value in plan.items() if key != "digest"} if isinstance(plan, dict) else {}
-        computed = _preconditions.digest(signed_part)
+        computed = _digest(plan) if isinstance(plan, dict) else None
     except (ValueError, RecursionError):
         raise PlanFileError(
             f"p2p_plan: {path} is not JSON; use the plan.json of a report, or {NEW_PLAN_ADVICE}"
@@ -54,25 +52,23 @@ def read(content: bytes, path: str) -> SavedPlan:
         raise PlanFileError(f"p2p_plan: {path} is not a plan; use the plan.json of a report, or {NEW_PLAN_ADVICE}")
     if plan["schema"] != PLAN_SCHEMA:
         raise PlanFileError(
-            f"p2p_plan: {path} is a plan of version {_text.one_line(plan['schema'])}, and this collection needs "
-            f"version {PLAN_SCHEMA}; {NEW_PLAN_ADVICE}"
+            f"p2p_plan: {path} was made by another release (format {_text.one_line(plan['schema'])}), "
+            f"and this one only follows format {PLAN_SCHEMA}; {NEW_PLAN_ADVICE}"
         )
     if plan.get("digest") != computed:
         raise PlanFileError(f"p2p_plan: {path} was changed after it was written; {NEW_PLAN_ADVICE}")
     return t.cast(SavedPlan, plan)
 
 
-def build(
-    run_plan: RunPlan,
-    observed: t.Mapping[str, ObserveResult],
-    setup: RunSetup,
-    collection: str,
-    measured: RestartTimes | None = None,
-) -> SavedPlan:
-    """Return the plan. `measured` has the durations of each node's earlier restarts, in seconds.
+def _digest(plan: t.Mapping[str, object]) -> str:
+    content = {key: value for key, value in plan.items() if key != "digest"}
+    return hashlib.sha256(json.dumps(content, sort_keys=True).encode()).hexdigest()
 
-    The other parameters are those of `_preconditions.collect`.
-    """
+
+def build(
+    run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], setup: RunSetup, measured: RestartTimes | None = None
+) -> SavedPlan:
+    """Return the plan. `observed` has each node's check, and `measured` the seconds of its earlier restarts."""
     observations = {name: observation_of(observed.get(name)) for name in setup["scope"]}
     settings = setup["settings"]
     waves = _waves(run_plan, settings, measured or {})
@@ -81,6 +77,7 @@ def build(
     findings: dict[str | None, list[Finding]] = {}
     for finding in run_plan["before"]["findings"]:
         findings.setdefault(finding["node"], []).append(finding)
+    agreed = _preconditions.collect(run_plan, observed, settings["p2p_busy"])
     content: SavedPlan = {
         "schema": PLAN_SCHEMA,
         "id": setup["run"]["id"],
@@ -96,20 +93,9 @@ def build(
             }
             for name in sorted({*run_plan["touched"], *run_plan.get("housekeeping", ())})
         },
-        "hosts_file": [
-            *(
-                f"{correction['path']}: {_values.format_value(correction['after'])}"
-                for correction in run_plan["misspelt"]
-            ),
-            *(
-                f"{host}.{key}: {'removed' if value is None else _hosts_edit.render(value)}"
-                for host, changes in sorted(run_plan["edits"].items())
-                for key, value in sorted(changes.items())
-            ),
-            *([f"p2p_voters: {', '.join(run_plan['listed'])}"] if run_plan["listed"] else []),
-            *(f"preferred_leader: {name}" for name in filter(None, [run_plan["preferred_leader"]])),
-        ],
-        "left": run_plan["refused"],
+        "hosts_file": agreed["edits"],
+        "models": None,
+        "left": dict(run_plan["refused"]),
         "waves": waves,
         "voters": {
             "count": quorum["voters"],
@@ -122,18 +108,26 @@ def build(
         "later": run_plan["later"],
         "at_risk": run_plan["at_risk"],
         "training_risk": run_plan["training_risk"],
-        "premises": _preconditions.collect(run_plan, observed, setup, collection),
+        "premises": agreed,
     }
+    if fetch := run_plan.get("model_fetch"):
+        if fetch["obstacle"]:
+            for name in fetch["models"]:
+                reason = f"its missing models are not copied, because {fetch['obstacle']}"
+                content["left"][name] = [*content["left"].get(name, ()), reason]
+        else:
+            paths = {name: sorted(models) for name, models in fetch["models"].items()}
+            content["models"] = {"leader": fetch["leader"], "paths": paths}
     for name, mac in run_plan.get("macs", {}).items():
         if mac["obstacle"]:
-            content["left"] = {**content["left"], name: [mac["obstacle"]["detail"]]}
+            content["left"][name] = [mac["obstacle"]["detail"]]
         elif mac["reason"]:
             code = [f"fast-forward the checkout to {mac['commit']}"] if mac["commit"] not in (None, mac["head"]) else []
             when = "" if "mac_handover" in run_plan else " after all other nodes"
             restart = f"{'restart' if mac['pid'] else 'start'} the orchestrator{when}, {mac['reason']}"
             content["nodes"][name] = {"does": [*code, restart], "why": [], "wave": None, "jobs": None}
     plan: SavedPlan = _text.sanitize(content)
-    plan["digest"] = _preconditions.digest({key: value for key, value in plan.items() if key != "digest"})
+    plan["digest"] = _digest(plan)
     return plan
 
 
@@ -182,16 +176,10 @@ def _steps(name: str, run_plan: RunPlan, observation: Observation | None, wave_o
         action = "start" if name in run_plan["before"]["work"]["down"] else "restart"
         if work["reset_leader"]:
             steps.append(CLEAR_FLAG)
-        if name in run_plan["before"]["work"]["restart"] or not work["reset_leader"] or _is_started(work, observation):
+        if _preconditions.is_restarted(name, run_plan, observation):
             steps.append(f"{action} the orchestrator in wave {wave_of[name]}")
         steps += ["stop orchestrators that do not belong to the service"] if work["duplicates"] else []
     return steps
-
-
-def _is_started(work: NodeWork, observation: Observation) -> bool:
-    """Return whether the gate will start an orchestrator on the node, by the gate's own rule."""
-    running = observation["running"]
-    return plan_stop_and_start(work["state"], bool(running["pid"]), running["generation"], work["generation"])[1]
 
 
 def only_clears_flag(plan: SavedPlan, name: str) -> bool:

@@ -68,6 +68,15 @@ def describe_jobs(plan: SavedPlan) -> list[str]:
     return [*_job_text.delays(plan["later"], plan["time"]["jobs"]), *_job_text.risks(plan["at_risk"])]
 
 
+def describe_models(plan: SavedPlan) -> str:
+    """Return `copy 3 missing models from gpu-{1,2} to mac-studio`, or an empty string."""
+    models = plan["models"]
+    if not models:
+        return ""
+    count = _text.pluralize(sum(map(len, models["paths"].values())), "missing model")
+    return f"copy {count} from {_text.compact_names(models['paths'])} to {models['leader']}"
+
+
 def _job_lines(plan: SavedPlan) -> list[str]:
     return _job_text.lines(plan["later"], plan["time"]["jobs"], plan["at_risk"])
 
@@ -154,8 +163,8 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
     work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
     if not plan["nodes"]:
         work = "edit the hosts file"
-    if not steps and plan["nodes"] and plan["nodes"].keys() <= plan.get("later", {}).keys():
-        return ["plan     nothing can be done yet", *_job_lines(plan)]
+    if not steps and plan["nodes"] and plan["nodes"].keys() <= plan["later"].keys():
+        return ["plan     no node can be restarted yet", *_job_lines(plan)]
     summary = [f"plan     {work}, in about {_text.format_duration(plan['time']['seconds'])}"]
     assurance = _job_text.assurance(plan["training_risk"])
     voters, lowest = plan["voters"], min((wave["tolerance"] for wave in plan["waves"]), default=None)
@@ -170,10 +179,13 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
 def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False) -> list[str]:
     """Summarize the plan. A preview lists each wave and each edit of the hosts file, and the run itself is brief."""
     skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
+    copies = describe_models(plan)
     if not plan["nodes"] and not plan["hosts_file"]:
-        return [f"plan     {'give the nodes the hosts file' if shares_file else 'nothing to do'}", *skipped]
+        work = ["give the nodes the hosts file" if shares_file else "", copies]
+        return [f"plan     {', and '.join(filter(None, work)) or 'nothing to do'}", *skipped]
+    models = [f"models   {copies}"] if copies else []
     if is_brief:
-        return _brief_lines(plan) + _console.shortened(skipped, "skipped nodes")
+        return _brief_lines(plan) + models + _console.shortened(skipped, "skipped nodes")
     restarting = _restarting_waves(plan)
     restarts = sum(map(len, restarting))
     counts = f"{_text.pluralize(len(plan['nodes']), 'node')} to change"
@@ -192,6 +204,6 @@ def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False) ->
     summary.append(f"quorum   {describe_tolerance(plan)}")
     if assurance := _job_text.assurance(plan["training_risk"]):
         summary.append(f"jobs     {assurance}")
-    summary += _job_lines(plan)
+    summary += _job_lines(plan) + models
     summary += _console.shortened(skipped, "skipped nodes")
     return summary

@@ -17,10 +17,10 @@ from .._diagnosis._types import GpuCount, NodeVitals
 from .._findings._catalogue import Code, Severity
 from .._findings._findings import BasicFinding, ReportedStall
 from .._observation._status import HealthStatus
-from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, TrainingRisk
+from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, ResultKind, TrainingRisk
 
 REPORT_SCHEMA = 2
-PLAN_SCHEMA = 1
+PLAN_SCHEMA = 2
 
 Amount = t.Annotated[float, {"minimum": 0}]
 # Other releases have other probes.
@@ -147,7 +147,7 @@ class ReportedRun(RunInfo, _RequestBefore2):
     rollback: bool
     diagnose_only: bool
     plan: t.NotRequired[t.Annotated[str, "path of plan.json"]]
-    plan_moved: t.NotRequired[t.Annotated[bool, "the preconditions of its saved plan had changed"]]
+    plan_moved: t.NotRequired[t.Annotated[bool, "it would have done more than its saved plan"]]
     refused: t.NotRequired[t.Annotated[bool, "the run can work on none of the nodes that need it; `problems` says why"]]
     other_run: t.NotRequired[t.Annotated[str, "the other run that held the leases and blocked this one"]]
     given: t.NotRequired[t.Annotated[str, "the options -i and -e @FILE"]]
@@ -398,18 +398,20 @@ class PlannedQuorum(t.TypedDict):
     tolerance: int
 
 
-# The preconditions of a node or the cluster, by key. Each is a single value or a list of strings.
-PreconditionValues = t.Mapping[str, object]
+class PlannedModels(t.TypedDict):
+    """The missing models that would be copied to the leader's machine."""
+
+    leader: str
+    paths: t.Annotated[dict[str, list[str]], "node: its model files"]
 
 
 class Preconditions(t.TypedDict):
-    hosts_file: str
-    collection: str
-    scope: list[str]
-    settings: PreconditionValues
-    cluster: PreconditionValues
-    nodes: dict[str, PreconditionValues]
-    work: dict[str, t.Any]
+    """What the operator agrees to with a plan."""
+
+    restarts: t.Annotated[list[str], "the nodes that may be started or restarted"]
+    commits: t.Annotated[dict[str, str], "node: the commit or release that it gets, or that its restart loads"]
+    edits: t.Annotated[list[str], "the edits of the hosts file"]
+    losses: t.Annotated[list[ResultKind], "what may be lost; unknown: unchecked jobs; new: any job that starts later"]
 
 
 class SavedPlan(t.TypedDict):
@@ -422,6 +424,7 @@ class SavedPlan(t.TypedDict):
     scope: t.Annotated[list[str], "the nodes that it may change"]
     nodes: t.Annotated[dict[str, PlannedNode], "what would be done to which node, and the findings that are the reason"]
     hosts_file: t.Annotated[list[str], "what would be corrected in it"]
+    models: PlannedModels | None
     left: t.Annotated[dict[str, list[str]], "the skipped nodes, and why"]
     waves: list[PlannedWave]
     voters: PlannedQuorum
@@ -430,7 +433,7 @@ class SavedPlan(t.TypedDict):
     later: t.NotRequired[t.Annotated[dict[str, list[HarmedJob]], "node: the jobs that delay its restart"]]
     at_risk: t.NotRequired[t.Annotated[dict[str, list[JobAtRisk]], "node: the results that the run may lose"]]
     training_risk: t.NotRequired[t.Annotated[TrainingRisk, "if_started: only for a training that starts later"]]
-    premises: t.Annotated[Preconditions, "the preconditions; if any has changed, a run with this plan does nothing"]
+    premises: t.Annotated[Preconditions, "a run with this plan does nothing if it would do more than this"]
 
 
 class HostsFileBackup(t.TypedDict):

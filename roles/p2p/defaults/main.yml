@@ -61,7 +61,7 @@ p2p_paused: false
 p2p_pause_reason:
 # Of single nodes (host_vars, group_vars), as in the hosts file: observed, not touched and not missed. True, or a text that says why.
 p2p_maintenance:
-# A plan.json that the run follows, or refuses to where what it rests on has moved.
+# A plan.json that the run follows. It changes nothing if it would do more than that plan.
 p2p_plan:
 # Where reports and the audit log are written, on the controller. The inventory plugin sets it, too.
 p2p_reports_directory: "{{ lookup('ansible.builtin.env', 'PWD') or (p2p_hosts_file | dirname) }}/reports"

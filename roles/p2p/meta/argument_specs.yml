@@ -242,8 +242,9 @@ argument_specs:
         type: raw
       p2p_plan:
         description:
-          - The path of a C(plan.json) for the run to follow. If a precondition of the plan has changed, the run lists
-            the differences and changes neither the nodes nor the hosts file. A rollback refuses a plan.
+          - The path of a C(plan.json) for the run to follow. If the run would restart other nodes, deploy another
+            commit, make other edits to the hosts file or risk other kinds of result, it lists them and changes nothing.
+            A rollback refuses a plan.
         type: path
       p2p_reports_directory:
         description:

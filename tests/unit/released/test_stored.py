@@ -32,6 +32,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _notify,
     _plan_file,
     _report_files,
+    _types,
     _unfinished_runs,
     _webhook,
 )
@@ -455,9 +456,21 @@ def test_a_report_continues_the_history_of_the_previous_one(place, sample):
 
 
 @pytest.mark.parametrize("sample", since(SECOND), indirect=True)
-def test_stored_plans_and_secrets_can_be_read(place):
-    for path in (place / "reports").glob("*/plan.json"):
-        assert _plan_file.read(path.read_text(), str(path))["nodes"]
+def test_a_plan_of_an_earlier_release_is_refused_with_the_way_out(place):
+    (path,) = {path.resolve() for path in (place / "reports").glob("*/plan.json")}
+    with pytest.raises(_plan_file.PlanFileError, match=r"made by another release \(format 1\).*make a new one"):
+        _plan_file.read(path.read_bytes(), str(path))
+
+
+def test_the_sample_of_todays_plan_is_read_whole():
+    content = (source.ROOT / "tests/fixtures/plan.json").read_bytes()
+    plan = _plan_file.read(content, "plan.json")
+    assert plan == json.loads(content)
+    assert all(plan["premises"][key] for key in _types.Preconditions.__annotations__)
+
+
+@pytest.mark.parametrize("sample", since(SECOND), indirect=True)
+def test_stored_secrets_can_be_read(place):
     given = {"p2p_secrets_file": f"{place}/.secrets/hosts.yml"}
     kept = _secrets_file.SecretsFile(given, "hosts.yaml", DataLoader()).read()
     assert kept.values == {"cluster_token": "new\nold", "election_password": "new\nold"} and kept.rotation == "both"

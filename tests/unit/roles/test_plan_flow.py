@@ -96,16 +96,14 @@ def test_a_plan_changes_nothing_and_a_later_run_follows_it(cluster):
     kept = (report / "plan.json").resolve()
     assert json.loads((report / "report.json").read_text())["run"]["plan"] == str(kept)
 
-    # A minute later, nothing has changed, so the run follows the plan.
+    # A minute later, self-play has started, which the run gives up anyway.
+    cluster.node(WORKER)["jobs"]["selfplay"] = 2
     for name in cluster.observed:
         cluster.node(name)["time"] += 60
         cluster.node(name)["view"].update(samples=9, uptime_seconds=4060.0)
     _status, output, touched, report = cluster("stabilize", p2p_plan=str(kept))
     assert [node for node, name in touched if name == "orchestrator_service"] == [WORKER, VOTER], output
-    assert (
-        "restart_lease" in {name for _node, name in touched}
-        and f"the plan {plan['id']}: its preconditions still hold" in output
-    )
+    assert "restart_lease" in {name for _node, name in touched} and f"follows  the plan {plan['id']}" in output
     assert not (report / "plan.json").exists()
     # Modules get durations in seconds, however they were written.
     given = {
@@ -116,31 +114,23 @@ def test_a_plan_changes_nothing_and_a_later_run_follows_it(cluster):
     assert [float(given["cluster_health"][name]) for name in ("window", "stable_for", "timeout")] == [2, 5, 60]
 
 
-def test_a_plan_with_changed_premises_is_refused(cluster):
-    _status, _output, _touched, report = cluster("plan")
+def test_a_run_that_would_do_more_than_its_plan_is_refused(cluster):
+    _status, _output, _touched, report = cluster("plan", "-l", WORKER)
     kept = str((report / "plan.json").resolve())
     cluster.node(WORKER)["jobs"]["training"] = 1
-    cluster.node(VOTER)["running"]["generation"] = "a third"
-    with open(cluster.folder / "hosts.yaml", "a", encoding="utf-8") as hosts:
-        hosts.write("# a note\n")
     for more in ((), ("--check",)):
-        status, output, touched, report = cluster("stabilize", *more, p2p_plan=kept, p2p_batch=50)
+        status, output, touched, report = cluster("stabilize", *more, p2p_plan=kept, p2p_busy="restart")
         assert touched == [] and (status == 0) == bool(more), output
         summary = json.loads((report / "report.json").read_text())
-        assert "since the plan 2" in summary["stopped"][0] and summary["changes"] == {} and not summary["reached"]
-        for message in (
-            "the hosts file has changed",
-            "setting p2p_batch was 30, is 50",
-            f"{WORKER} jobs: new: training",
-            f"{VOTER} running generation was another, is a third",
-        ):
+        assert "more than the plan 2" in summary["stopped"][0] and summary["changes"] == {} and not summary["reached"]
+        for message in (f"also start or restart {VOTER}", "also lose the result of a training"):
             assert any(message in reason for reason in summary["stopped"]), summary["stopped"]
         assert not (report / "plan.json").exists()
 
 
 @pytest.mark.parametrize(
     ("content", "message"),
-    [(None, "can't be read"), ("{", "is not JSON"), ('{"schema": 9, "premises": {}}', "is a plan of version 9")],
+    [(None, "can't be read"), ("{", "is not JSON"), ('{"schema": 1, "premises": {}}', "made by another release")],
 )
 def test_an_invalid_plan_file_is_refused_before_any_node_is_asked(cluster, content, message):
     path = cluster.folder / "plan.json"

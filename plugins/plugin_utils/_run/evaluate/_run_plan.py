@@ -311,8 +311,8 @@ def without_work(run_plan: RunPlan) -> RunPlan:
 
 
 def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:
-    """Return a run plan without work, because the preconditions of the saved plan have changed."""
-    heading = f"the cluster has changed since the plan {plan['id']} was made:"
+    """Return a run plan without work, because it would do more than the saved plan."""
+    heading = f"the run would do more than the plan {plan['id']} has shown:"
     return {**without_work(run_plan), "macs": {}, "moved": [heading, *reasons]}
 
 

@@ -8,8 +8,6 @@ from __future__ import annotations
 import abc
 import contextlib
 import functools
-import hashlib
-import pathlib
 import re
 import typing as t
 
@@ -21,7 +19,7 @@ from ansible.utils.display import Display
 from ansible.utils.vars import load_extra_vars
 
 from ....module_utils._observation.schema import Observation
-from ..._base import _macos, _providers, _regular_file, _settings
+from ..._base import _providers, _regular_file, _settings
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
 from ..._base._request import Playbook
@@ -309,22 +307,11 @@ def plan_to_follow(settings: Settings) -> SavedPlan | None:
         ) from exc
 
 
-@functools.lru_cache(maxsize=1)
-def collection_digest() -> str:
-    """Return the digest of all files of the collection that affect what a run does."""
-    root, hasher = pathlib.Path(__file__).resolve().parents[4], hashlib.sha256()
-    for path in sorted(path for part in ("playbooks", "plugins", "roles") for path in (root / part).rglob("*")):
-        if path.is_file() and "__pycache__" not in path.parts and not _macos.is_metadata(path.name):
-            file_digest = hashlib.sha256(path.read_bytes()).hexdigest()
-            hasher.update(f"{path.relative_to(root)} {file_digest}\n".encode())
-    return hasher.hexdigest()
-
-
 def build_saved_plan(setup: RunSetup, run_plan: RunPlan, observed: t.Mapping[str, ObserveResult]) -> SavedPlan:
     """Return the content of `plan.json` for this run."""
     directory = _report_files.directory_of(setup["settings"])
     measured = _report_files.measured_restarts(directory, setup["run"]["id"]) if run_plan["waves"] else {}
-    return _plan_file.build(run_plan, observed, setup, collection_digest(), measured)
+    return _plan_file.build(run_plan, observed, setup, measured)
 
 
 def report_of(settings: Settings, run_id: str) -> Report:

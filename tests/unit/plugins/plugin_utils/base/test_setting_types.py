@@ -44,7 +44,7 @@ def test_a_setting_of_a_run_may_be_none_only_if_it_has_no_default():
 
 def test_the_tables_of_settings_have_only_settings():
     known = {*_role_options.options("p2p"), *_role_options.options("orchestrator")}
-    assert {*_settings.RANGES, *_settings.DURATIONS, *_settings.NOT_PRECONDITIONS} <= known
+    assert {*_settings.RANGES, *_settings.DURATIONS} <= known
 
 
 def test_each_converted_key_of_a_hosts_entry_has_a_type():

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A plan lists what a run would do, and applies until one of its preconditions changes."""
+"""A plan lists what a run would do, and a later run follows it if it does that or less."""
 
 from __future__ import annotations
 
@@ -35,14 +35,13 @@ ROOT = pathlib.Path(__file__).parents[5]
 TEXT = healthy.hosts_file(9)
 # A worker, one that needs nothing, a voter, and the leader.
 WORKER, WELL, VOTER, LEADER = "nebius-6", "lambda-7", "vultr-1", "hetzner-0"
-COLLECTION = "c" * 64
 
 
 class Look:
     """One check of a cluster in which a worker and two voters need a restart. Tests can change its observations."""
 
     def __init__(self, observed):
-        self.observed, self.text, self.settings, self.collection = observed, TEXT, {}, COLLECTION
+        self.observed, self.text, self.settings = observed, TEXT, {}
         self.given, self.scope = healthy.given, None
         for name in (WORKER, VOTER, LEADER):
             self.node(name)["running"]["generation"] = "another"
@@ -62,7 +61,7 @@ class Look:
             "run": {"id": "20260125T030000.000000Z", "started": "2026-01-25T03:00:00Z"},
         }
         self.told, self.begun = told, begun
-        return _plan_file.build(told, observed, begun, self.collection, **more)
+        return _plan_file.build(told, observed, begun, **more)
 
 
 @pytest.fixture(scope="module")
@@ -107,47 +106,12 @@ def later(look):
 
 
 def test_an_unchanged_cluster_has_the_same_preconditions_a_minute_later(look, again):
-    for seen in (look, again):
-        for name in seen.observed:
-            seen.node(name)["locks"] = []
-    look.node(WORKER)["jobs"] = {"training": 2, "selfplay": 0}
-    again.node(WORKER)["jobs"] = {"training": 5, "selfplay": 0}
-    look.node(WORKER)["rivals"] = [rival(location="pid 4711")]
-    again.node(WORKER)["rivals"] = [rival(location="pid 4712")]
-    later(again)
-    assert moved(look, again) == []
-    assert _preconditions.digest(look.plan()["premises"]) == _preconditions.digest(again.plan()["premises"])
-
-
-def test_another_process_id_changes_no_precondition(look, again):
-    again.node(WELL)["processes"][0].update(pid=99, start_ticks=4)
-    again.node(WELL)["running"].update(pid=99)
-    assert moved(look, again) == []
-
-
-# --- every kind of drift ---
+    assert look.plan()["premises"] == later(again).plan()["premises"]
 
 
 def rival(**changes):
     made = {"kind": "process", "name": "keeper", "location": "/opt/keeper", "line": None}
     return {**made, "active": True, "held": False, "replaced": False, **changes}
-
-
-def mechanism(**changes):
-    made = dict.fromkeys(("name", "line", "command", "arguments", "interpreter", "directory", "user", "group"))
-    return {
-        **made,
-        "kind": "cron",
-        "location": "/etc/cron.d/p2p",
-        "environment": {},
-        "unit_settings": [],
-        "active": True,
-        **changes,
-    }
-
-
-def files(path, **changes):
-    return lambda seen: seen["files"][path].update(changes)
 
 
 def put(part, **changes):
@@ -159,89 +123,7 @@ def keep(**changes):
 
 
 START = "/etc/ringrift/start"
-LITERAL = {
-    "file": "/srv/p2p.py",
-    "line": 3,
-    "variable": "BOOTSTRAP_SEEDS",
-    "entries": ["a:1"],
-    "in_effect": True,
-    "refusal": None,
-}
 LOCK = {"path": "/tmp/p2p.lock", "format": "pid", "owner_pid": 4711, "verdict": "stale", "reason": "it is dead"}
-ENABLED = {"location": "/root/.env", "line": 1, "value": "true", "effective": True}
-# Each change on one node, and how it is reported.
-OF_A_NODE = {
-    "running generation": (put("running", generation="third"), " running generation was "),
-    "nothing runs": (keep(processes=[]), " orchestrators was 1, is 0"),
-    "a second process": (
-        lambda seen: seen["processes"].append({**seen["processes"][0], "pid": 701, "service": False}),
-        " orchestrators was 1, is 2",
-    ),
-    "command": (put("running", argv=["python3", "p2p_orchestrator.py", "--debug"]), " running command was "),
-    "environment": (put("running", environment={"RINGRIFT_P2P_VOTERS": "a"}), " running environment was "),
-    "user": (put("running", user="ringrift"), " running user was none, is ringrift"),
-    "folder": (put("running", directory="/srv"), " running folder was none, is /srv"),
-    "a file's content": (files(START, sha256="0" * 64), " files: no longer /etc/ringrift/start ("),
-    "a file's owner": (files(START, owner="alice"), "0644 alice:root)"),
-    "a file's mode": (files(START, mode="0777"), "0777 root:root)"),
-    "a file is gone": (files(START, exists=False, sha256=None), " files: no longer /etc/ringrift/start ("),
-    "the hosts file there": (put("hosts_file", sha256="1" * 64), " active hosts file was "),
-    "enabled": (put("service", enabled=False), " service enabled was yes, is no"),
-    "active": (put("service", active=False), " service active was yes, is no"),
-    "unit": (
-        put("service", unit_path="/run/x.service"),
-        " unit was /etc/systemd/system/ringrift-p2p.service, is /run/x",
-    ),
-    "drop-in": (put("service", drop_ins=["/etc/x.conf"]), " drop-ins: new: /etc/x.conf"),
-    "start mechanism": (keep(start_mechanisms=[mechanism()]), " startup methods: new: cron /etc/cron.d/p2p ("),
-    "competing manager": (keep(rivals=[rival()]), " watchdogs: new: process keeper (/opt/keeper)"),
-    "paused manager": (
-        keep(rivals=[rival(held=True, active=False)]),
-        " watchdogs: new: process keeper (/opt/keeper, paused)",
-    ),
-    "jobs": (put("jobs", training=1), " jobs: new: training"),
-    "stale lock": (keep(locks=[LOCK]), " stale locks: new: /tmp/p2p.lock"),
-    "token": (put("token", configured=True, fingerprint="ab"), " token was none, is ab"),
-    "forced leader": (keep(forced_leader=True), " forced leader was none, is yes"),
-    "identity": (put("identity", effective="other"), " identity was "),
-    "release": (put("orchestrator", release="r2"), " release was "),
-    "revision": (put("orchestrator", revision="abc"), " revision was none, is abc"),
-    "changed source": (put("orchestrator", changes=["p2p.py"]), " changed source files: new: p2p.py"),
-    "interpreter": (
-        put("orchestrator", interpreter="/opt/python"),
-        " interpreter was /usr/bin/python3, is /opt/python",
-    ),
-    "imports": (
-        put("orchestrator", imports={"ok": False, "error": "x", "missing": "aiohttp", "pythonpath": None}),
-        " imports was ",
-    ),
-    "software": (put("orchestrator", kind="field"), " software was embedded, is field"),
-    "path": (put("orchestrator", path="/srv/elsewhere"), " path was "),
-    "self-updating": (
-        put("orchestrator", self_updating=[{"location": "/etc/cron.d/pull", "line": 1, "command": "git pull"}]),
-        " automatic updates: new: /etc/cron.d/pull",
-    ),
-    "seeds": (put("seeds", effective=["203.0.113.9:8770"]), " seeds: new: 203.0.113.9:8770"),
-    "seeds in the source": (put("seeds", literals=[LITERAL]), " seeds in its source: new: /srv/p2p.py BOOTSTRAP_SEEDS"),
-    "coordinator": (keep(coordinator_environment=[ENABLED]), " coordinator set in: new: /root/.env: true"),
-    "overlay": (put("overlay", state="Running", addresses=["100.64.0.9"]), " Tailscale state was none, is Running"),
-    "daemon": (put("overlay", daemon=True), " Tailscale daemon running was no, is yes"),
-    "lsof": (put("tools", lsof=True), " lsof was no, is yes"),
-    "mapped port": (put("mapped_port", port=40000), " mapped port was none, is 40000"),
-    "system": (keep(init="supervisord"), " init system was systemd, is supervisord"),
-    "Python": (put("python", version="3.12.1"), " Python was 3.11.2, is 3.12.1"),
-    "no vote": (put("view", voting=False), " voting was yes, is no"),
-    "counted voters": (put("view", voter_node_ids=["hetzner-0"]), " voter list: new: hetzner-0"),
-}
-
-
-@pytest.mark.parametrize("kind", OF_A_NODE)
-def test_a_change_on_a_node_is_reported_with_its_old_and_new_value(look, again, kind):
-    change, said = OF_A_NODE[kind]
-    change(again.node(WELL))
-    found = moved(look, again)
-    assert any(sentence.startswith(WELL) and said in sentence for sentence in found), found
-    assert moved(again, look)
 
 
 def test_a_limited_run_warns_that_the_hosts_file_spreads(look):
@@ -260,15 +142,6 @@ def gone(look):
     look.observed[WELL] = {"unreachable": True, "msg": "timed out"}
 
 
-def invalid(look):
-    look.observed[WELL] = {"observation_invalid": "observation.time: expected a number"}
-
-
-def cut_off(look):
-    for name in look.observed:
-        look.node(name)["view"]["peers"].pop(WELL, None)
-
-
 def silent(look):
     look.node(WELL)["view"].update(answers=False, error="refused")
 
@@ -279,135 +152,139 @@ def voter_down(look):
         look.node(name)["view"]["peers"].pop(VOTER, None)
 
 
-def another_leader(look):
-    for name in look.observed:
-        view = look.node(name)["view"]
-        view.update(leader_id=VOTER, leaders_seen=[VOTER], role="leader" if name == VOTER else "follower")
+def on(name, change):
+    return lambda look: change(look.node(name))
 
 
-def two_leaders(look):
-    look.node(VOTER)["view"].update(leader_id=VOTER, leaders_seen=[VOTER], role="leader")
+def with_settings(**settings):
+    return lambda look: look.settings.update(settings)
 
 
-def other_settings_of_a_node(look):
-    look.given = healthy.given_with(only_on=WORKER, orchestrator_restart_seconds=77)
-
-
-OF_THE_CLUSTER = {
-    "hosts file": (
-        lambda look: setattr(look, "text", TEXT + "# a note\n"),
-        "the hosts file has changed: its digest was ",
-    ),
-    "voters": (
-        lambda look: setattr(look, "text", TEXT.replace("    p2p_voter: true\n", "", 1)),
-        "cluster voters: no longer hetzner-0",
-    ),
-    "collection": (
-        lambda look: setattr(look, "collection", "d" * 64),
-        "the collection has changed: its digest was cccccccccccc, is dddddddddddd",
-    ),
-    "smaller scope": (lambda look: setattr(look, "scope", [WORKER, VOTER, LEADER]), "the scope (-l): no longer "),
-    "setting": (lambda look: look.settings.update(p2p_batch=50), "setting p2p_batch was 30, is 50"),
-    "pinned seed": (
-        lambda look: look.settings.update(p2p_pinned_seeds=[{"address": "203.0.113.7:8770", "node": VOTER}]),
-        "setting p2p_pinned_seeds: new: ",
-    ),
-    "what becomes of jobs": (
-        lambda look: look.settings.update(p2p_busy="restart"),
-        "setting p2p_busy was keep_trainings, is restart",
-    ),
-    "unreachable": (gone, f"{WELL} reachable was yes, is no"),
-    "invalid answer": (invalid, f"{WELL} reachable was yes, is yes (with an invalid response)"),
-    "cut off": (cut_off, f"{WELL} connected was yes, is no"),
-    "voter down": (voter_down, f"cluster voters alive: no longer {VOTER}"),
-    "leader": (another_leader, f"cluster leader was {LEADER}, is {VOTER}"),
-    "no agreed leader": (two_leaders, "cluster agreement on the leader was yes, is no"),
-    "settings of a node": (other_settings_of_a_node, f"{WORKER} desired generation was "),
+HARMLESS = {
+    "self-play starts": on(WORKER, put("jobs", selfplay=2)),
+    "a training that the run waits for starts": on(WORKER, put("jobs", training=1)),
+    "a lock goes stale": on(WORKER, keep(locks=[LOCK])),
+    "a watchdog appears": on(WORKER, keep(rivals=[rival()])),
+    "another process": on(WELL, put("running", pid=99)),
+    "another node is unreachable": gone,
+    "a comment in the hosts file": lambda look: setattr(look, "text", TEXT + "# a note\n"),
+    "larger waves": with_settings(p2p_batch=50),
+    "a smaller limit": lambda look: setattr(look, "scope", [WORKER, VOTER]),
+    "self-play is waited for": with_settings(p2p_busy="wait"),
 }
 
 
-@pytest.mark.parametrize("kind", OF_THE_CLUSTER)
-def test_a_change_outside_of_nodes_is_reported(look, again, kind):
-    change, said = OF_THE_CLUSTER[kind]
-    change(again)
-    assert any(said in sentence for sentence in moved(look, again)), moved(look, again)
-
-
-def test_labels_do_not_change_the_stored_keys(look):
-    stored = look.plan()["premises"]
-    assert set(_preconditions._LABELS) <= {*stored["nodes"][WELL], *stored["cluster"], *stored["work"]}
-
-
-def test_all_changes_are_reported_together(look, again):
-    again.text += "# a note\n"
-    again.collection = "d" * 64
-    again.settings["p2p_batch"] = 50
-    again.node(WELL)["jobs"]["training"] = 1
-    again.node(VOTER)["service"]["enabled"] = False
-    again.observed["hetzner-8"] = {"unreachable": True}
-    found = moved(look, again)
-    for said in ("hosts file", "collection", "p2p_batch", WELL, VOTER, "hetzner-8"):
-        assert any(said in sentence for sentence in found), (said, found)
-
-
-def test_settings_of_the_report_are_not_preconditions(look, again):
-    again.settings.update(p2p_fail_on="high", p2p_plan="/x/plan.json", p2p_reports_directory="elsewhere")
+@pytest.mark.parametrize("kind", HARMLESS)
+def test_a_run_that_does_the_same_or_less_follows_the_plan(look, again, kind):
+    HARMLESS[kind](again)
     assert moved(look, again) == []
+    assert again.told["waves"]
+
+
+def test_another_restart_is_refused_and_one_less_is_not(look, again):
+    again.node(WELL)["running"]["generation"] = "another"
+    assert moved(look, again) == [f"it would also start or restart {WELL}"]
+    assert moved(again, look) == []
+
+
+def test_a_wider_limit_is_refused_for_its_restarts(look, again):
+    look.scope = [WORKER, VOTER]
+    assert moved(look, again) == [f"it would also start or restart {LEADER}"]
+
+
+def test_a_restart_into_a_commit_that_was_pulled_since_is_refused(look, again):
+    for check, commit in ((look, "a" * 40), (again, "b" * 40)):
+        check.plan()
+        check.node(WORKER)["orchestrator"].update(release=None, revision=commit)
+    saved, current = (_preconditions.collect(check.told, check.observed, "wait") for check in (look, again))
+    assert _preconditions.differences(saved, current) == [
+        f"{WORKER} would get the code {'b' * 12} instead of {'a' * 12}"
+    ]
+
+
+def beyond(look, saved, current):
+    """Return the differences between two run plans, which have these parts."""
+    look.plan()
+    plans = (_preconditions.collect({**look.told, **part}, look.observed, "wait") for part in (saved, current))
+    return _preconditions.differences(*plans)
 
 
 @pytest.mark.parametrize(
-    ("saved", "current", "expected"),
+    ("part", "edit"),
     [
-        ([], None, []),
-        (None, [], []),
-        ([], ["x"], ["a drop-ins: new: x"]),
-        (None, False, ["a drop-ins was none, is no"]),
+        ({"edits": {WELL: {"relay_primary": VOTER}}}, f"{WELL}.relay_primary: {VOTER}"),
+        ({"listed": [VOTER, LEADER, WELL]}, f"p2p_voters: {VOTER}, {LEADER}, {WELL}"),
+        ({"preferred_leader": VOTER}, f"preferred_leader: {VOTER}"),
     ],
 )
-def test_an_empty_list_in_a_saved_plan_equals_none(saved, current, expected):
-    rest = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "work": {"nodes": {}}}
-    old, new = ({**rest, "nodes": {"a": {"reached": "yes", "drop-ins": value}}} for value in (saved, current))
-    assert _preconditions.differences(old, new) == expected
+def test_another_edit_of_the_hosts_file_is_refused_and_one_less_is_not(look, part, edit):
+    saved = {"edits": {WELL: {"relay_primary": LEADER}}}
+    assert beyond(look, saved, {**saved, **part}) == [f"it would also edit the hosts file ({edit})"]
+    assert beyond(look, part, {}) == []
 
 
-def test_different_work_with_equal_preconditions_is_reported():
-    was = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "nodes": {}}
-    old, new = ({**was, "work": {"waves": [["a"], [name]], "nodes": {"a": name}}} for name in "bc")
-    assert _preconditions.differences(old, new) == ["waves would not be the same", "a would get different changes"]
+def at_risk(name, *kinds):
+    return {"at_risk": {name: [{"kind": kind, "seconds": 60.0, "harm": "leader_restart"} for kind in kinds]}}
+
+
+@pytest.mark.parametrize(
+    ("kinds", "expected"),
+    [
+        (["training", "training"], []),
+        (["handover"], []),
+        (["training", "gauntlet"], ["it may also lose the result of a gauntlet"]),
+        (["unknown"], ["it may also lose the results of jobs that could not be checked"]),
+    ],
+)
+def test_a_plan_binds_kinds_of_result_and_not_single_jobs(look, kinds, expected):
+    assert beyond(look, at_risk(WORKER, "training"), at_risk(WELL, *kinds)) == expected
+
+
+@pytest.mark.parametrize(
+    ("saved", "current", "loss"),
+    [
+        ("wait", "keep_trainings", "self-play"),
+        ("keep_trainings", "restart", "any job that starts during the run (p2p_busy=restart)"),
+    ],
+)
+def test_a_policy_that_gives_up_more_is_refused_before_any_job_runs(look, again, saved, current, loss):
+    look.settings["p2p_busy"], again.settings["p2p_busy"] = saved, current
+    assert moved(look, again) == [f"it may also lose {loss}"]
+
+
+def test_a_training_is_only_given_up_if_the_plan_has_shown_one(look, again):
+    look.settings["p2p_busy"] = again.settings["p2p_busy"] = "restart"
+    again.node(WORKER)["jobs"]["training"] = 1
+    assert moved(look, again) == ["it may also lose the result of a training"]
 
 
 def test_the_plan_of_check_mode_is_the_plan_of_a_run(look):
     first = look.plan()["premises"]
     scope = list(look.observed)
     told = healthy.judge(TEXT, scope, look.observed, check_mode=True)
-    begun = {
-        **_probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, scope),
-        "settings": healthy.SETTINGS,
-        "run": {"id": "1"},
-    }
-    assert _preconditions.differences(first, _preconditions.collect(told, look.observed, begun, COLLECTION)) == []
+    assert _preconditions.collect(told, look.observed, healthy.SETTINGS["p2p_busy"]) == first
 
 
 def test_no_digest_of_a_secret_is_stored(look):
     seen = look.node(WORKER)["files"]
     text = json.dumps(look.plan())
     for path in ("/etc/ringrift/cluster-token", "/etc/ringrift/election-password"):
-        assert seen[path]["sha256"][:8] not in text and f"{path} (secret, 0600 root:root)" in text
+        assert seen[path]["sha256"][:8] not in text
     assert healthy.PASSWORD not in text
 
 
 # --- following it ---
 
 
-def test_a_run_does_nothing_if_a_precondition_has_changed(look):
+def test_a_run_does_nothing_if_it_exceeds_its_plan(look):
     plan = look.plan()
-    held = _run_plan.with_outdated_plan(look.told, plan, ["the hosts file has changed"])
+    held = _run_plan.with_outdated_plan(look.told, plan, ["it may also lose self-play"])
     assert look.told["act"] and look.told["lease"] and not held["act"] and not held["lease"]
     assert held["touched"] == held["waves"] == held["configure"] == held["left_paused"] == []
     assert held["nodes"] == held["edits"] == {} and not any(held["before"]["work"].values())
     problems = _finalize.run_problems(acts.state(held))
     assert plan["id"] in problems[0]
-    assert problems[1:] == ["the hosts file has changed"]
+    assert problems[1:] == ["it may also lose self-play"]
     report = _report.build(held["before"], None, {}, {**cases.RUN, "plan_moved": True}, problems)
     assert not report["reached"] and "ringrift.p2p.plan" in _next_step.next_step(report).command
 
@@ -421,8 +298,8 @@ def test_a_run_does_nothing_if_a_precondition_has_changed(look):
         (lambda plan: b"[]", "p is not a plan"),
         (lambda plan: b'"text"', "p is not a plan"),
         (lambda plan: json.dumps(cases.healthy()).encode(), "p is not a plan"),
-        (lambda plan: json.dumps({**plan, "schema": 2}).encode(), "p is a plan of version 2, and this collection"),
-        (lambda plan: json.dumps({**plan, "schema": "\x1b[2J"}).encode(), r"version \\x1b\[2J"),
+        (lambda plan: json.dumps({**plan, "schema": 3}).encode(), r"p was made by another release .*format 3"),
+        (lambda plan: json.dumps({**plan, "schema": "\x1b[2J"}).encode(), r"format \\x1b\[2J"),
         (lambda plan: json.dumps({**plan, "waves": []}).encode(), "p was changed after it was written"),
         (lambda plan: json.dumps({**plan, "digest": None}).encode(), "p was changed after it was written"),
         (lambda plan: json.dumps({key: plan[key] for key in ("schema", "premises")}).encode(), "p was changed"),
@@ -467,7 +344,7 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
 def test_a_plan_shows_the_changes_of_the_hosts_file(look):
     look.plan()
     told = {**look.told, "edits": {WELL: {"force_relay_mode": True, "relay_primary": LEADER, "relay_tertiary": None}}}
-    plan = _plan_file.build(told, look.observed, look.begun, COLLECTION)
+    plan = _plan_file.build(told, look.observed, look.begun)
     assert plan["hosts_file"] == [
         f"{WELL}.force_relay_mode: true",
         f"{WELL}.relay_primary: {LEADER}",
@@ -531,6 +408,35 @@ def test_a_plan_with_nothing_to_do_says_so(whole):
     assert "There is nothing to do" in _page.plan_as_html(plan)
 
 
+FETCH = {"leader": LEADER, "port": 8770, "folder": "/r", "obstacle": "", "models": {WELL: {"/r/a": 1.0, "/r/b": 2.0}}}
+COPIES = f"copy 2 missing models from {WELL} to {LEADER}"
+
+
+def with_models(look, **changes):
+    look.plan()
+    return _plan_file.build({**look.told, "model_fetch": {**FETCH, **changes}}, look.observed, look.begun)
+
+
+def test_a_plan_that_only_copies_models_has_something_to_do(look, whole):
+    look.observed = copy.deepcopy(whole)
+    plan = with_models(look)
+    assert _plan_text.lines(plan) == [f"plan     {COPIES}"]
+    assert COPIES in _page.plan_as_html(plan)
+    assert "nothing to do" not in _page.plan_as_html(plan)
+    jsonschema.validate(plan, json.loads((ROOT / "docs" / "plan.schema.json").read_text()))
+
+
+@pytest.mark.parametrize("is_brief", [False, True])
+def test_model_copies_are_listed_beside_other_work(look, is_brief):
+    assert f"models   {COPIES}" in _plan_text.lines(with_models(look), is_brief)
+
+
+def test_a_plan_promises_no_copy_that_the_run_cannot_make(look):
+    lines = _plan_text.lines(with_models(look, obstacle="the leader is outside the limit"))
+    assert f"skipped  {WELL}: its missing models are not copied, because the leader is outside the limit" in lines
+    assert COPIES not in "".join(lines)
+
+
 def test_skipped_nodes_are_in_the_plan(look):
     look.node(WORKER)["machine"] = "sparc64"
     plan = look.plan()
@@ -546,7 +452,7 @@ def test_every_plan_matches_its_published_schema(look, whole):
     lost.node(WORKER)["machine"] = "sparc64"
     for plan in (look.plan(), look.plan(measured={WORKER: [3.0]}), lost.plan()):
         jsonschema.validate(json.loads(json.dumps(plan, allow_nan=False)), schema)
-        for broken in ({**plan, "schema": 2}, {**plan, "more": 1}, {**plan, "waves": [{}]}):
+        for broken in ({**plan, "schema": 1}, {**plan, "more": 1}, {**plan, "waves": [{}]}):
             with pytest.raises(jsonschema.ValidationError):
                 jsonschema.validate(broken, schema)
 
@@ -607,7 +513,7 @@ def test_a_recovery_lists_its_waves_in_the_order_in_which_they_run(look, handove
         "nodes"
     ]:
         restarted += wave["nodes"]
-    plan = _plan_file.build(run_plan, look.observed, look.begun, COLLECTION)
+    plan = _plan_file.build(run_plan, look.observed, look.begun)
     assert [name for wave in plan["waves"] for name in wave["nodes"]] == restarted and len(restarted) == 3
     assert plan["nodes"][LEADER]["wave"] == restarted.index(LEADER) + 1
 
@@ -633,10 +539,16 @@ def test_clearing_the_forced_leader_flag_is_not_shown_as_a_restart(forced):
     jsonschema.validate(plan, json.loads((ROOT / "docs" / "plan.schema.json").read_text()))
 
 
+def test_a_node_whose_flag_was_to_be_cleared_is_not_restarted(forced):
+    saved = forced.plan()["premises"]
+    forced.node(WORKER)["running"]["generation"] = "another"
+    assert f"it would also start or restart {WORKER}" in _preconditions.differences(saved, forced.plan()["premises"])
+
+
 def test_a_wave_shows_which_of_its_nodes_restart(forced):
     forced.node(WELL)["running"]["generation"] = "another"
     assert "1 restart in 1 wave" in _plan_text.lines(forced.plan())[0] and len(forced.told["waves"]) == 2
-    plan = _plan_file.build({**forced.told, "waves": [[WELL, WORKER]]}, forced.observed, forced.begun, COLLECTION)
+    plan = _plan_file.build({**forced.told, "waves": [[WELL, WORKER]]}, forced.observed, forced.begun)
     text = "\n".join(_plan_text.lines(plan))
     assert f"restart {WELL}; clear the forced-leader flag on {WORKER}" in text and "1 restart in 1 wave" in text
 
@@ -645,7 +557,7 @@ def test_a_wave_shows_which_of_its_nodes_restart(forced):
 def test_a_restart_that_no_finding_requires_is_shown_beside_the_cleared_flag(forced, work):
     forced.plan()
     forced.told["nodes"][WORKER].update(work)
-    plan = _plan_file.build(forced.told, forced.observed, forced.begun, COLLECTION)
+    plan = _plan_file.build(forced.told, forced.observed, forced.begun)
     assert plan["nodes"][WORKER]["does"] == ["clear the forced-leader flag", "restart the orchestrator in wave 1"]
     assert f"wave 1   restart {WORKER}" in _plan_text.lines(plan)
 
@@ -665,9 +577,3 @@ def test_a_probe_that_has_timed_out_is_no_change(look, again, name, fail):
 def test_an_orchestrator_that_responds_late_is_no_change(look, again):
     silent(again)
     assert moved(look, again) == []
-
-
-def test_a_probe_that_has_timed_out_hides_no_other_change(look, again):
-    lose_service_probe(again.node(WELL))
-    again.node(WELL)["orchestrator"]["interpreter"] = "/opt/python3"
-    assert [sentence.split(" was ")[0] for sentence in moved(look, again)] == [f"{WELL} interpreter"]

@@ -214,7 +214,7 @@ def test_a_rollback_that_switches_raft_on_needs_no_agreement_whatever_the_check_
 @pytest.mark.parametrize(("at_the_plan", "at_the_run"), [(MAC, VOTERS[-1]), (VOTERS[-1], MAC), (VOTERS[-1], VOTERS[0])])
 def test_a_saved_plan_against_raft_holds_whoever_leads_at_the_moment(cluster, at_the_plan, at_the_run):
     def preconditions(judgement):
-        return _preconditions.collect(judgement, cluster.observed, {"scope": cluster.observed, "settings": {}}, "c")
+        return _preconditions.collect(judgement, cluster.observed, "keep_trainings")
 
     plan = with_raft_leader(cluster, at_the_plan).follow(at_the_plan).judge()
     saved = preconditions(plan)
