@@ -28,7 +28,8 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
     """Return what a run has left of its task. `commit` is the one that an update brings or a rollback takes away."""
     request = _request.remainder(run)
     nodes = sorted((name for name in run["progress"]["remaining"] if name in managed), key=_text.natural_key)
-    if request.task not in REMEMBERED or not nodes:
+    # Without a commit, the revision may not exist, or may be another one later.
+    if request.task not in REMEMBERED or not nodes or (request.task == "update" and not commit):
         return None
     # The operator has agreed to these for the cluster as it was then.
     request = request._replace(
@@ -47,21 +48,25 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
     }
 
 
-def after_later_run(task: OpenTask, run: ReportedRun, checked: t.Collection[str]) -> OpenTask:
-    """Return an earlier task without the nodes that a later one has taken over. That has checked these nodes."""
+def after_later_run(task: OpenTask, run: ReportedRun, checked: t.Iterable[str], kept: t.Container[str]) -> OpenTask:
+    """Return an earlier task without the nodes that a later run has taken over.
+
+    That run has `checked` these nodes, and is itself remembered for the `kept` ones.
+    """
     earlier, later, progress = Request.from_stored(task["request"]), _request.of(run), run["progress"]
     taken: set[str] = set()
-    if later.task in (*TASKS, "rollback", "protect"):
-        taken.update(run.get("lasting", ()))
-    if later.task == earlier.task or later.task in _CHOOSE_FILES and earlier.task in _CHOOSE_FILES:
+    if later.task == earlier.task or {later.task, earlier.task} <= set(_CHOOSE_FILES):
         taken.update(progress["nodes"])
     if earlier.task == "uninstall" and later.task in ("setup", "protect"):
         taken.update(progress["nodes"])
     if earlier.task == later.task == "rollback" and earlier.run == later.run:
         # Its progress omits the nodes that have nothing to undo.
         taken.update(checked)
-    has_other_code = later.task in _CHOOSE_FILES and progress["nodes"] and progress.get("commit") != task["commit"]
-    if earlier.task == "update" and has_other_code:
+    taken = {name for name in taken if name in kept or name not in progress["remaining"]}
+    if later.task in (*TASKS, "rollback", "protect"):
+        taken.update(run.get("lasting", ()))
+    has_other_commit = progress.get("commit", task["commit"]) != task["commit"]
+    if earlier.task == "update" and (has_other_commit or (later.rolls_back and progress["nodes"])):
         # The operator has turned away from the commit.
         taken.update(task["nodes"])
     task = with_nodes(task, [name for name in task["nodes"] if name not in taken])

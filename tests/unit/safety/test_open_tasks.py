@@ -187,6 +187,27 @@ def test_an_update_whose_commit_crashes_is_not_offered(operator):
     assert open_tasks(operator) == []
 
 
+def test_a_later_update_that_reverts_itself_leaves_the_rollback_open(operator):
+    leave_rollback(operator)
+    operator.push(simulated.BAD_COMMIT)
+    assert operator.type(UPDATE).report["result"]["status"] == "failed"
+    assert open_tasks(operator) == [("rollback", [AWAY])], operator.transcript()
+
+
+def test_an_update_to_an_unknown_revision_leaves_no_task_and_ends_none(operator):
+    leave_rollback(operator)
+    assert operator.type(f"{UPDATE} -e orchestrator_revision=no-such-branch").failed
+    assert open_tasks(operator) == [("rollback", [AWAY])], operator.transcript()
+
+
+def test_a_repair_that_starts_the_node_ends_its_restart(operator):
+    leave_unfinished(operator, RESTART)
+    with operator.cluster.machines[AWAY].entered():
+        operator.cluster.machines[AWAY].service.stop()
+    operator.cluster.sleep(600)
+    assert operator.type(f"{PLAY}stabilize.yml").report["run"]["open_tasks"] == [], operator.transcript()
+
+
 def test_a_later_update_of_the_node_replaces_the_rollback(operator):
     leave_rollback(operator)
     operator.push()

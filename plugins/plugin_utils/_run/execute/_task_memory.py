@@ -59,8 +59,10 @@ class TaskMemory:
             "busy": state.setup["settings"]["p2p_busy"],
             "secret_options": secret_options,
         }
+        begun = _report.complete_run(run)
         with self._edited() as entries:
-            self._add_run(entries, _report.complete_run(run), is_abandoned=False)
+            # The run may still fail and revert itself, so earlier tasks keep their nodes.
+            self._add_run(entries, begun, self._left_by(begun), kept=())
 
     def after_run(self, report: Report) -> list[OpenTask]:
         """Store what remains after a run. Return the unfinished tasks, the newest first."""
@@ -71,7 +73,11 @@ class TaskMemory:
             entries[:] = [entry for entry in entries if entry["task"]["run"] != self.run_id]
             self._forget_fulfilled(entries)
             if not (has_no_effect or is_blind or state.continues):
-                self._add_run(entries, run, _has_failed_commit(report))
+                # The report after a long wait has the ID of its last check.
+                task = None if _has_failed_commit(report) else self._left_by({**run, "id": self.run_id})
+                self._add_run(entries, run, task, kept=task["nodes"] if task else ())
+            if _has_failed_commit(report):
+                entries[:] = [entry for entry in entries if not _brings(entry["task"], _report_files.commit_of(run))]
         tasks = []
         for entry in reversed(entries):
             is_running = entry["pid"] != os.getppid() and entry["process"] == _process(entry["pid"])
@@ -82,7 +88,8 @@ class TaskMemory:
 
     def _forget_fulfilled(self, entries: list[Entry]) -> None:
         """Remove the nodes that show the result of their task, or are no longer members."""
-        setup, observations = self.state.setup, _inputs.observations(self.state.checks())
+        setup = self.state.setup
+        observations = {**_inputs.observations(self.state.checks()), **_inputs.observations(self.state.checks(True))}
         # A request to retire a node may only be a preview.
         members, checked_at = (
             {*setup["expected"], *self.state.request.gone},
@@ -96,19 +103,17 @@ class TaskMemory:
     def _earlier(self, entries: t.Iterable[Entry]) -> list[Entry]:
         return [item for item in entries if item["hosts_file"] == self.hosts_file and item["task"]["run"] < self.run_id]
 
-    def _add_run(self, entries: list[Entry], run: ReportedRun, is_abandoned: bool) -> None:
-        # The report after a long wait has the ID of its last check.
-        run = {**run, "id": self.run_id}
-        commit = self._commit_of(run)
+    def _add_run(self, entries: list[Entry], run: ReportedRun, task: OpenTask | None, kept: t.Container[str]) -> None:
+        """Apply a run to the earlier tasks, and add its own."""
+        checked = _inputs.observations(self.state.checks())
         for entry in self._earlier(entries):
-            entry["task"] = _open_tasks.after_later_run(entry["task"], run, _inputs.observations(self.state.checks()))
-            if is_abandoned and entry["task"]["request"]["task"] == "update":
-                entry["task"]["nodes"] = []
-        task = None if is_abandoned else _open_tasks.left_by(run, self.managed, commit)
+            entry["task"] = _open_tasks.after_later_run(entry["task"], run, checked, kept)
         if task:
-            entries.append(
-                Entry(task=task, hosts_file=self.hosts_file, pid=os.getppid(), process=_process(os.getppid()))
-            )
+            pid = os.getppid()
+            entries.append(Entry(task=task, hosts_file=self.hosts_file, pid=pid, process=_process(pid)))
+
+    def _left_by(self, run: ReportedRun) -> OpenTask | None:
+        return _open_tasks.left_by(run, self.managed, self._commit_of(run))
 
     def _commit_of(self, run: ReportedRun) -> str:
         """Return the commit that an update brings, or that of the update which a rollback undoes."""
@@ -119,9 +124,7 @@ class TaskMemory:
     def _migrated(self) -> list[Entry]:
         """Return the task that the last run of a release before 2.0.0 has left. Only its report has that."""
         report = _report_files.last_change_before_2(self.directory, self.run_id)
-        if not report or _has_failed_commit(report):
-            return []
-        task = _open_tasks.left_by(report["run"], self.managed, self._commit_of(report["run"]))
+        task = self._left_by(report["run"]) if report and not _has_failed_commit(report) else None
         return [Entry(task=task, hosts_file=self.hosts_file, pid=0, process="")] if task else []
 
     @contextlib.contextmanager
@@ -173,6 +176,10 @@ def _checked(entry: t.Any) -> Entry:
 
 def _process(pid: int) -> str:
     return json.dumps(_unfinished_runs.process_identity(pid))
+
+
+def _brings(task: OpenTask, commit: str) -> bool:
+    return task["request"]["task"] == "update" and task["commit"] == commit
 
 
 def _has_failed_commit(report: Report) -> bool:
