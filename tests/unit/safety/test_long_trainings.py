@@ -142,6 +142,7 @@ def test_a_repair_copies_an_abandoned_model_to_the_mac_once(operator):
     assert causes(check) == ["NO_WORK.model_stranded", "NO_WORK.training_abandoned"]
     preview = play(operator, "stabilize.yml --check")
     assert (list(preview.report["changes"]), copies(folder)) == ([MAC], [])
+    assert preview.plan_lines == [f"plan     copy 1 missing model from {training.machine.name} to {MAC}"]
     before, run = operator.processes(), play(operator, "stabilize.yml")
     assert (status(run), causes(run)) == ("done", ["NO_WORK.training_abandoned"])
     assert (copies(folder), operator.processes()) == ([f"the weights of {training.pid}"], before)
