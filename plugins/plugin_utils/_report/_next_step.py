@@ -354,6 +354,19 @@ def _own_obstacle(report: Report, findings: _OpenFindings) -> NextStep | None:
     return _rerun("Fix the problems above, then run this again to finish the remaining work", run)
 
 
+def _repair_before_protection(report: Report, findings: _OpenFindings) -> NextStep | None:
+    """Repair the nodes that a protection has skipped, because repeating it would skip them again."""
+    request = _request.of(report["run"])
+    repairable = {name for group in findings.repairable if group["code"] != "UNPROTECTED" for name in group["nodes"]}
+    names = [name for name in _result.remaining(report, "skipped") if name in repairable]
+    if request.task != "protect" or not names:
+        return None
+    if blocker := findings.blocking_repair(is_preview=True):
+        return _manual_step(findings.cause_of(blocker))
+    why = f"Only healthy nodes are protected. Repair {_text.join_names(names, 3)} first"
+    return _continuation(why, Request("stabilize", request.nodes, variables=request.variables))
+
+
 def _earlier_task(report: Report, findings: _OpenFindings) -> NextStep | None:
     """Finish a task of an earlier run, once this run's own request and all severe findings are dealt with."""
     run = report["run"]
@@ -452,6 +465,7 @@ _RULES = (
     _lost_leadership,
     _running_jobs,
     _own_obstacle,
+    _repair_before_protection,
     _earlier_task,
     _reached_goal,
     _missing_voters,

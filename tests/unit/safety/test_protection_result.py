@@ -33,6 +33,13 @@ def test_a_protection_that_skips_all_nodes_for_their_drift_is_not_done(operator)
     assert {why["detail"] for why in run.report["run"]["progress"]["remaining"].values()} == {"it needs a repair first"}
 
 
+def test_next_leads_from_drift_to_protected_nodes(operator):
+    run = operator.type(f"{PROTECT} {DRIFT}")
+    assert "playbooks/stabilize.yml" in run.report["next"]["command"], operator.transcript()
+    nodes = operator.follow(run).report["after"]["nodes"]
+    assert all(nodes[name]["protected"] for name in operator.nodes), operator.transcript()
+
+
 def test_a_node_that_is_down_counts_as_remaining(operator):
     name = operator.workers[0]
     operator.cluster.machines[name].power_off()

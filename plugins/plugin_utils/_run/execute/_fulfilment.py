@@ -182,9 +182,9 @@ class _LastCheck:
         return earlier is not None and _runs(observation) and earlier.isdisjoint(_processes(observation))
 
     def is_protected(self, name: str, _observation: Observation) -> bool:
-        """Return whether the node recovers by itself, and needs none of the repairs that the run was to make."""
-        lacks_repair = name in self.needs_work and name in self.plan.get("selected", self.state.nodes)
-        return self.diagnosis["nodes"][name].get("protected") is True and not lacks_repair
+        """Return whether the node recovers by itself, and needs no repair."""
+        node = self.diagnosis["nodes"][name]
+        return node.get("protected") is True and name not in self.needs_work
 
     def is_rolled_back(self, name: str, observation: Observation) -> bool:
         """Return whether the node has the files to which the rollback leads."""
