@@ -13,7 +13,7 @@ from ansible import constants as C
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes
-from ..plugin_utils._base._module_action import ActionResult, Variables, warn_about_deprecated_options
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import TASKS, ReportSettings
 from ..plugin_utils._report import (
     _evidence,
@@ -46,27 +46,12 @@ from ..plugin_utils._run.execute import (
 from ..plugin_utils._run.execute._task_memory import TaskMemory
 from ..plugin_utils._run.inputs import _command_line, _inputs, _stated_request, _task_context
 
-OPTIONS: dict[str, object] = {
-    "report": {"type": "dict"},
-    "directory": {"type": "path"},
-    "audit": {"type": "list", "elements": "dict", "default": []},
-}
-
 
 class ActionModule(_task_context.ControllerAction):
     """Writes `report.json`, `report.md` and `report.html`, the link `latest` and the audit log."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
-        _validation, arguments = self.validate_argument_spec(OPTIONS, required_by={"report": ["directory"]})
-        warn_about_deprecated_options(self._task.action, self._task.args)
-        if arguments["report"] is not None:
-            # The playbook has made it.
-            given: ReportSettings = {
-                "p2p_reports_directory": arguments["directory"],
-                "p2p_muted_findings": [],
-                "p2p_fail_on": "none",
-            }
-            return _written(arguments["report"], arguments["audit"], given)
+        self.validate_argument_spec({})
         state = RunState.load(task_vars)
         judgement, setup = state.plan, state.setup
         memory = TaskMemory(state, _task_context.hosts_file_path(self, task_vars), task_vars["groups"].get("p2p", ()))

@@ -12,8 +12,7 @@ version_added: 1.0.0
 author:
   - RingRift P2P contributors (@ringrift)
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and each release may change it,
-    apart from the deprecated options.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and each release may change it.
   - Creates the report from the results that the tasks of the run have registered.
   - Writes C(report.json), C(report.md) and C(report.html) to a new folder in C(p2p_reports_directory), and points the
     link C(latest) to it. Adds all changes to C(audit.jsonl), which has one JSON object per line.
@@ -39,20 +38,6 @@ attributes:
 notes:
   - When to use it. Never directly; the playbooks call it.
   - What it may destroy. Nothing. It adds a folder for each run and replaces the link C(latest).
-options:
-  report:
-    description: A report to write instead of that of the run.
-      Deprecated.
-    type: dict
-  directory:
-    description: The folder of the reports on the controller. Required with O(report), otherwise without effect.
-      Deprecated.
-    type: path
-  audit:
-    description: Events for the audit log, with O(report). Deprecated.
-    type: list
-    elements: dict
-    default: []
 """
 
 EXAMPLES = r"""
@@ -85,7 +70,7 @@ summary:
 printed_by_callback:
   description: Whether one of the collection's callbacks prints RV(lines).
   type: bool
-  returned: success, without O(report)
+  returned: success
 lines:
   description: A summary in a few lines. The last one is for machines.
   type: list

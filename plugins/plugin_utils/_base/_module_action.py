@@ -12,7 +12,6 @@ import typing as t
 
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
 
 from . import _failure_causes, _module_output
 
@@ -23,17 +22,6 @@ Variables = t.Dict[str, t.Any]
 _MODULES = "ansible_collections.ringrift.p2p.plugins.modules"
 # The options with patterns of paths on the node, and those with a path on the controller.
 _PATTERN_OPTIONS, _CONTROLLER_PATHS = ("paths",), ("bundle", "destination")
-# {module: its deprecated options}
-_DEPRECATED = {"run_report": ("report", "directory", "audit")}
-
-
-def warn_about_deprecated_options(action: str, arguments: Arguments) -> None:
-    """Warn about deprecated options. A module can't do that itself, because warnings from nodes are discarded."""
-    name = action.rpartition(".")[2]
-    for option in _DEPRECATED.get(name, ()):
-        if option in arguments:
-            text = f"The option {option} of ringrift.p2p.{name} is deprecated; see `ansible-doc ringrift.p2p.{name}`."
-            Display().deprecated(text, version="2.0.0", collection_name="ringrift.p2p")
 
 
 @functools.cache
