@@ -25,6 +25,7 @@
       changed_when: false
       ignore_unreachable: true
       ignore_errors: true  # the job check protects the node's jobs anyway
+      register: __p2p_cordons_renewed
   rescue:
     - name: Record why the run stops
       ansible.builtin.set_fact:

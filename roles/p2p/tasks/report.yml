@@ -17,6 +17,7 @@
   changed_when: false
   ignore_unreachable: true
   ignore_errors: true  # a cordon ends by itself
+  register: __p2p_cordons_lifted
 
 - name: Print the result, and fail if the run did not reach its goal
   ansible.builtin.assert:
