@@ -7,4 +7,3 @@
   ansible.builtin.import_playbook: stabilize.yml
   vars:
     __p2p_task: update
-    orchestrator_update: true

@@ -255,6 +255,7 @@ class _Check:
         return EvaluationInputs(
             self.observed,
             state.request,
+            state.only_restarts_macs,
             outside=_probe_plan.views_outside(setup, self.observed, state.outside_voters()),
             seen_lately=setup["seen_lately"],
             lost_long=setup["lost_long"],
@@ -287,16 +288,14 @@ class _Check:
             inputs = inputs._replace(controller_mac=_mac_check.controller_mac(state, cluster, limit))
         keeps_nodes = state.only_restarts_macs and not self._moves_leader(settings, inputs)
         if state.only_restarts_macs:
-            settings = {**settings, "p2p_gone": [], "p2p_force_restart": False}
+            settings = {**settings, "p2p_gone": []}
             if keeps_nodes:
                 settings["p2p_leader"] = ""
             elif self.is_first:
                 inputs = inputs._replace(selected=None, only_moves_leader=True)
 
         def evaluate(generated_secrets: t.Mapping[str, str]) -> RunPlan:
-            # A Mac alone gets the commit that the nodes run.
-            overrides = {"orchestrator_update": False} if state.only_restarts_macs else {}
-            settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets, overrides)
+            settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets)
             return _evaluation.evaluate(
                 text or self.text, self.source, settings, setup["scope"], inputs, settings_reader, find_release
             )

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible.module_utils.parsing.convert_bool import boolean
-
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files import _direct_call, _node_code, _paths
 from ..plugin_utils._run._state import RunState
@@ -61,7 +59,7 @@ class ActionModule(node_info.ActionModule):
         def rendered(variable: str) -> t.Any:
             return self._templar.template(task_vars.get(variable))
 
-        updates = arguments["updates"] and boolean(rendered("orchestrator_update") or False, strict=False)
+        updates = arguments["updates"] and state.request.task == "update"
         queries_others = name in setup["askers"]
         node_options = {
             "path": rendered("p2p_path"),

@@ -23,8 +23,8 @@ notes:
 options:
   updates:
     description:
-      - Whether to query the remote of the node's git checkout for the requested revision as well. This needs
-        C(orchestrator_update=true) for the node.
+      - Whether to query the remote of the node's git checkout for the requested revision as well. This only
+        applies to the playbook C(update).
     type: bool
     default: false
   quick:

@@ -31,8 +31,7 @@ attributes:
     details:
       - Shows the old and the new revision, and the number of commits between them.
 notes:
-  - When to use it. Before you update a node's code. Usually the role P(ringrift.p2p.orchestrator#role) does that, with
-    C(orchestrator_update).
+  - When to use it. Before you update a node's code. Usually the playbook C(update) does that.
   - What it may destroy. Nothing.
 options:
   path:

@@ -27,7 +27,6 @@ details of the others.
 """
 EVERYDAY = (
     "p2p_busy",
-    "orchestrator_update",
     "orchestrator_revision",
     "p2p_leader",
     "p2p_gone",

@@ -151,10 +151,9 @@ def test_what_speaks_against_a_revision_is_told_before_any_restart():
     before = {name: _state(name) for name in asked}
     revisions = {requiring: "missing-package", edited: "two", RELEASED: "two"}
     done = _playbook(
-        "stabilize.yml",
+        "update.yml",
         "--limit=" + ",".join(asked),
         VOTERS_FIRST,
-        orchestrator_update=True,
         orchestrator_revision=f"{{{{ {revisions}[inventory_hostname] }}}}",
     )
     assert done.returncode != 0
@@ -173,13 +172,7 @@ def test_what_speaks_against_a_revision_is_told_before_any_restart():
 
 def test_a_revision_that_does_not_start_is_taken_back():
     name = VOTERS[0]
-    done = _playbook(
-        "stabilize.yml",
-        f"--limit={name}",
-        VOTERS_FIRST,
-        orchestrator_update=True,
-        orchestrator_revision="missing-import",
-    )
+    done = _playbook("update.yml", f"--limit={name}", VOTERS_FIRST, orchestrator_revision="missing-import")
     assert done.returncode != 0
     assert "not_installed_here" in done.stdout, done.stdout[-6000:]
     assert _checked_out(name) == (_revision("one"), "main") and _running(name)[1] == PATHS[name]
@@ -190,7 +183,7 @@ def test_one_run_brings_the_next_revision_to_all_and_a_rollback_the_one_before()
     jobs = containers.execute(BUSY, "pgrep", "-f", "ringrift-.*_jobs")
     before = _release(RELEASED)["release"], _running(CONTAINER)
     with _watched() as moments:
-        done = _playbook("stabilize.yml", orchestrator_update=True, orchestrator_revision="main")
+        done = _playbook("update.yml", orchestrator_revision="main")
     assert done.returncode == 0, done.stdout[-6000:]
     assert {name: _checked_out(name) for name in CHECKOUTS} == dict.fromkeys(CHECKOUTS, (two, "main"))
     assert _release(RELEASED)["revision"] == two

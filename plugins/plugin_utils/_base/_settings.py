@@ -101,9 +101,6 @@ class Settings(ReportSettings, _FromRequest):
     p2p_lease_path: str
     p2p_lease_seconds: float
     p2p_evidence: bool
-    p2p_protect: bool
-    p2p_protect_by_restart: bool
-    p2p_force_restart: bool
     p2p_secrets_file: str
     p2p_rotation: Rotation | None
     p2p_run: str

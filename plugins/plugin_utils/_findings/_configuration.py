@@ -177,7 +177,7 @@ CAUSES: dict[Cause, Entry] = {
         "The orchestrator has not been restarted since its configuration or code changed",
         "`stabilize` restarts the orchestrator when the quorum guard allows it.",
         f"See BUSY, and the `why` lines at the end of the run. To restart now and lose any jobs, run `{STABILIZE_NODE} "
-        "-e p2p_busy=restart` with the same settings. If the severity is info, add `-e p2p_force_restart=true`.",
+        "-e p2p_busy=restart` with the same settings. If the severity is info, use the playbook `restart`.",
         repair="restart",
     ),
     "REVISION_SKEW.nodes": Entry(

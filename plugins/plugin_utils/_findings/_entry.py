@@ -30,7 +30,7 @@ ROLLBACK = PlaybookCommand(Request("rollback"))
 DEPLOY = STABILIZE_NODE.with_variables(orchestrator_source="git", orchestrator_repository="<url>")
 PING = Command("ansible NODE -m ping -vvv", "reads")
 PREVIEW = STABILIZE.previewed()
-PROTECT_BY_RESTART = STABILIZE_NODE.with_variables(p2p_protect_by_restart="true")
+PROTECT_BY_RESTART = SETUP.limited_to("NODE")
 UPDATE_ALL = PlaybookCommand(Request("update"))
 UPDATE = UPDATE_ALL.limited_to("NODE")
 

@@ -117,7 +117,7 @@ CAUSES: dict[Cause, Entry] = {
         "info",
         "The node is protected by the keeper or watcher of an earlier release",
         "`protect` usually replaces a watcher without restarting anything. A keeper is replaced at the next restart "
-        "by a run, which `stabilize` with `-e p2p_protect_by_restart=true` requests. `p2p_busy` applies to jobs that "
+        "by a run, which `setup` requests. `p2p_busy` applies to jobs that "
         "it would harm.",
         "The keeper of release 1.3.0 normally stays while the node runs jobs.",
         first=PROTECT,

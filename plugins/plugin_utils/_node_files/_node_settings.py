@@ -53,6 +53,7 @@ def node_settings(
     settings["asked"] = {
         name.partition("_")[2] for name, value in variables.items() if value != defaults("orchestrator").get(name)
     }
+    settings["update"] = False
     provider_options = {**defaults(provider), **variables} if provider in _providers.ROLES else {}
     software = observation["orchestrator"]
     node_python = observation["python"]

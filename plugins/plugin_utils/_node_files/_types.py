@@ -89,7 +89,6 @@ class RoleOptions(t.TypedDict):
     source: Source
     repository: str
     revision: str
-    update: bool
     repository_key_file: str
     verify_tag: bool
     local_path: str
@@ -130,6 +129,8 @@ class NodeSettings(RoleOptions):
 
     # The options that the operator changed.
     asked: set[str]
+    # The run's task is an update.
+    update: bool
     # Secrets that a run generated because the operator set none.
     made_secrets: dict[str, str]
     # The operator has changed the user of the node's original unit.

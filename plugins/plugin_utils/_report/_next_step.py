@@ -21,12 +21,6 @@ from ._webhook import URL_FILE
 
 # Repairs that need no node to be configured or restarted.
 REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader", "models")
-_MAY_RESTART_HEALTHY_NODES = (
-    "p2p_force_restart",
-    "p2p_protect_by_restart",
-    "orchestrator_update",
-    "orchestrator_disable_rivals",
-)
 _SPLIT: tuple[_catalogue.Code, ...] = ("LEADER_DISAGREEMENT", "LEADER_FORCED", "LEADER_UNMANAGED")
 # These explain no missing node and block no repair, so they never displace the step for one.
 _STANDING_RISKS: tuple[_catalogue.Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN")
@@ -113,7 +107,8 @@ def _selfplay_in_the_way(request: Request, report: Report) -> list[str]:
     nodes = report["run"].get("selfplay", [])
     if request.nodes and report["after"]["nodes"].keys() >= set(request.nodes):
         nodes = [name for name in nodes if name in request.nodes]
-    if request.task not in ("stabilize", "setup") or dict(request.variables).keys() & _MAY_RESTART_HEALTHY_NODES:
+    only_repairs = request.task == "stabilize" or (request.task == "setup" and not request.nodes)
+    if not only_repairs or "orchestrator_disable_rivals" in dict(request.variables):
         return nodes
     return [name for name in nodes if name in report["work"]["restart"] or name == request.leader]
 
@@ -208,7 +203,7 @@ def _goals(run: ReportedRun) -> list[Goal]:
 def _waiting_step(report: Report, names: list[str]) -> NextStep:
     """Return the step that finishes a request on the nodes that it has skipped for their jobs."""
     run, nodes = report["run"], _text.join_names(_result.remaining(report, "jobs") or names, 3)
-    request = _request.as_task(_request.remainder(run), run)
+    request = _request.remainder(run)
     if run.get("busy") != "keep_trainings" and set(names).intersection(run.get("selfplay", ())):
         return _continuation("Finish the run on the skipped nodes", request)
     if not _result.remaining(report, "jobs") and "progress" in run:

@@ -65,23 +65,7 @@ def remainder(run: ReportedRun) -> Request:
 
 def without_restart(request: Request) -> Request:
     """Return the request without a restart of healthy nodes."""
-    return _without(request._replace(task="stabilize") if request.task == "restart" else request, "p2p_force_restart")
-
-
-def _without(request: Request, name: str) -> Request:
-    return request._replace(variables=tuple(item for item in request.variables if item[0] != name))
-
-
-def as_task(request: Request, run: ReportedRun) -> Request:
-    """Return a request for `stabilize` as the playbook of a task, if one asks for the same."""
-    goals = run["progress"]["goals"] if "progress" in run else []
-    if request.task != "stabilize" or request.tag_options:
-        return request
-    if goals == ["update"] and "orchestrator_update" in dict(request.variables):
-        return _without(request._replace(task="update"), "orchestrator_update")
-    if goals == ["restart"] and request.nodes:
-        return _without(request._replace(task="restart"), "p2p_force_restart")
-    return request
+    return request._replace(task="stabilize") if request.task == "restart" else request
 
 
 def undo(run: ReportedRun) -> Request:

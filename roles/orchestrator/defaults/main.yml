@@ -11,8 +11,6 @@
 orchestrator_repository: ""
 orchestrator_revision: main
 orchestrator_repository_key_file: ""
-# With present: whether the node's own git checkout goes to orchestrator_revision, out of its own remote. With embedded: whether an older one is replaced.
-orchestrator_update: false
 # With git: only a tag that is signed by a key that git on the controller trusts.
 orchestrator_verify_tag: false
 orchestrator_local_path: ""

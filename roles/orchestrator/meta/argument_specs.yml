@@ -29,19 +29,10 @@ argument_specs:
         default: ""
       orchestrator_revision:
         description:
-          - With O(orchestrator_source=git) or O(orchestrator_update), a branch, a tag or the ID of a commit, which may be
+          - For C(update), and with O(orchestrator_source=git), a branch, a tag or the ID of a commit, which may be
             shortened to 7 digits. All nodes get the same commit.
         type: str
         default: main
-      orchestrator_update:
-        description:
-          - With O(orchestrator_source=present), whether to update the node's git checkout to O(orchestrator_revision).
-            Git runs as the owner of the checkout, and fetches from its remote. The node is skipped if it lacks packages
-            that the new code adds, or if the checkout has edits of tracked files or unpushed commits.
-          - With O(orchestrator_source=embedded), whether to replace the orchestrator of an earlier release of this
-            collection now. Otherwise, that waits until a run restarts the node or changes its settings.
-        type: bool
-        default: false
       orchestrator_repository_key_file:
         description:
           - With O(orchestrator_source=git), a private SSH key on the controller that can read the repository. Use it

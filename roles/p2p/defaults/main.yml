@@ -71,12 +71,6 @@ p2p_lease_path: ~/.cache/ringrift-p2p/restart.lease
 p2p_lease_seconds: 3600
 # Keep what the repair of a node would destroy (logs, status, processes, locks) beside the report.
 p2p_evidence: true
-# Whether healthy nodes get the keeper too, without a restart.
-p2p_protect: false
-# Whether healthy nodes are restarted if that is the only way to protect them.
-p2p_protect_by_restart: false
-# Whether nodes are restarted even without a finding. It only counts after -e.
-p2p_force_restart: false
 # Whether tags choose repairs. If it is not set, --tags only does so in a playbook of the collection that is run directly.
 p2p_use_tags:
 # Which run bundle.yml packs and rollback.yml takes back (empty: the newest one), and whether it masks addresses.

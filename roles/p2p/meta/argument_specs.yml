@@ -268,29 +268,6 @@ argument_specs:
           - Whether to save a node's logs and state in the report's folder before a run restarts it or clears its locks.
         type: bool
         default: true
-      p2p_protect:
-        description:
-          - Whether C(stabilize) also installs the keeper on healthy nodes with RingRift's software, as C(protect) does.
-            They then recover from crashes and hangs by themselves. This restarts nothing, and leaves out nodes that the
-            run changes for another reason.
-        type: bool
-        default: false
-        version_added: 1.4.0
-      p2p_protect_by_restart:
-        description:
-          - Whether C(stabilize) restarts healthy nodes that can only be protected by a restart, such as those with
-            the embedded orchestrator, and nodes with the keeper of an earlier release. The guard and the job check
-            apply as usual. A node whose jobs would not outlive its old keeper is not restarted for this.
-        type: bool
-        default: false
-        version_added: 1.4.0
-      p2p_force_restart:
-        description:
-          - Whether C(stabilize) restarts the running orchestrators of its nodes even without a finding. Choose the
-            nodes with C(-l). The guard and the job check apply as usual. It only counts if you type it after C(-e).
-        type: bool
-        default: false
-        version_added: 1.5.0
       p2p_use_tags:
         description:
           - Whether C(--tags) and C(--skip-tags) choose repairs. Set it with C(-e), or in the C(vars) of

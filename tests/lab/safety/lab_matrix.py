@@ -51,7 +51,7 @@ OPERATIONS = (
     Operation(
         "keeper: setting that prevents startup", "stabilize", {**CHANGED, **BROKEN}, "previous", under_keeper=True
     ),
-    Operation("keeper: update", "stabilize", {**CHANGED, "orchestrator_update": True}, "ours", under_keeper=True),
+    Operation("keeper: update", "update", CHANGED, "ours", under_keeper=True),
     Operation("keeper: rollback", "rollback", {}, "ours", under_keeper=True),
     Operation("undo.pyz", None, {}, "original"),
     Operation("changed setting", "stabilize", CHANGED, "ours", "rm -f .env.local"),
@@ -60,7 +60,7 @@ OPERATIONS = (
     Operation("rollback of disabled watchdogs", "rollback", {}, "original"),
     Operation("protect", "protect", {}, "same"),
     Operation("rollback of protect", "rollback", {}, "same"),
-    Operation("update", "stabilize", {"orchestrator_update": True}, "ours"),
+    Operation("update", "update", {}, "ours"),
     Operation("rollback of an update", "rollback", {}, "original"),
 )
 OF_VOTERS = ("disable watchdogs", "rollback of disabled watchdogs")

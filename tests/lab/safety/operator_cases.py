@@ -224,9 +224,9 @@ def untested_files():
         return node.run("git -c safe.directory='*' rev-parse HEAD")
 
     first = {node: revision(node) for node in workers}
-    cluster.play("stabilize", orchestrator_restart=False, orchestrator_update=True)
+    cluster.play("update", orchestrator_restart=False)
     cluster.expect("an update waits for its restart", workers, lambda node: revision(node) == first[node])
-    cluster.check("the update succeeds", cluster.play("stabilize", orchestrator_update=True) == 0)
+    cluster.check("the update succeeds", cluster.play("update") == 0)
     cluster.expect("the restart applies it", workers, lambda node: revision(node) != first[node])
     return cluster
 
@@ -309,7 +309,7 @@ def earlier_keepers():
     cluster.expect_down("stop with a replaced watcher", watched)
     # The trainings' results are given up, but their processes have to survive.
     settings["p2p_busy"] = "restart"
-    cluster.play("stabilize", second, p2p_protect_by_restart=True, **settings)
+    cluster.play("setup", second, **settings)
     settings["orchestrator_environment"] = {"RINGRIFT_LOG_LEVEL": "info"}
     cluster.play("stabilize", first, **settings)
     cluster.expect_new_process("restarts are not refused", {node: before[node] for node in kept})
@@ -317,7 +317,7 @@ def earlier_keepers():
     cluster.check("keepers with adopters are replaced", outdated() == {node.name for node in first})
     for node in first:
         node.run(f"kill {jobs[node][0]}")
-    cluster.play("stabilize", first, p2p_protect_by_restart=True, **settings)
+    cluster.play("setup", first, **settings)
     cluster.check("the others follow when they are idle", not outdated())
     return cluster
 

@@ -103,10 +103,10 @@ class Sequences(RuleBasedStateMachine):
     def protect(self, **options):
         self.run("protect", {}, **options)
 
-    @rule(is_bad=st.booleans(), tags=tag_options, **ANY_RUN)
-    def update(self, is_bad, tags=(), **options):
+    @rule(is_bad=st.booleans(), restarts=sometimes(st.just(False), True), **ANY_RUN)
+    def update(self, is_bad, restarts=True, **options):
         self.push(is_bad)
-        self.run("stabilize", {"orchestrator_update": True}, tags, **options)
+        self.run("update", {} if restarts else {"orchestrator_restart": False}, **options)
 
     def push(self, is_bad):
         number = int(self.cluster.newest_commit[-4:]) + 1
@@ -115,11 +115,6 @@ class Sequences(RuleBasedStateMachine):
     @rule(**ANY_RUN)
     def setup_task(self, **options):
         self.run("setup", {}, **options)
-
-    @rule(is_bad=st.booleans(), **ANY_RUN)
-    def update_task(self, is_bad, **options):
-        self.push(is_bad)
-        self.run("update", {}, **options)
 
     @rule(**ANY_RUN)
     def restart_task(self, limit=(), **options):
@@ -144,6 +139,8 @@ class Sequences(RuleBasedStateMachine):
         playbook, variables, limit, seen = "diagnose", {}, (), []
         for _step in range(MAX_NEXT_STEPS):
             self.run(playbook, variables, limit=limit)
+            refusal = self.last_run.report["run"].get("refusal")
+            require(not refusal, "next", f"{playbook} with {variables} on {limit} is refused: {refusal}")
             step = _next_step.next_step(self.last_run.report)
             # While the Mac is dead, the operator takes the failover that is offered beside its start.
             failover = re.search(r"`(ansible-playbook \S+ -e p2p_leader=[^`]+)`", step.why)

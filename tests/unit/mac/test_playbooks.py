@@ -75,9 +75,9 @@ def test_a_restart_that_the_voters_do_not_confirm_fails(mac, nodes):
     assert "the voters have not confirmed it" in output
 
 
-def test_a_released_playbook_leaves_the_mac_alone(mac, nodes):
+def test_a_repair_that_is_limited_to_the_mac_leaves_it_alone(mac, nodes):
     mac.log_in()
-    _status, output = play(nodes, "stabilize", "-l", mac.name, "-e", "p2p_force_restart=true")
+    _status, output = play(nodes, "stabilize", "-l", mac.name)
     assert "selects no node" in output
     assert (mac.calls(), nodes.remote()) == ([], [])
 

@@ -82,3 +82,16 @@ def test_stale_locks_fails_only_if_the_checkout_is_missing(tmp_path, option, fol
     parameters = {"coordination_dir": None, "logs_dir": None, "paths": [], "port": 1, "settle": 0.0}
     result = locks_request.run({**parameters, option: f"{tmp_path}/ai-service/{folder}"}, check_mode=True)
     assert bool(result.get("failed")) is not exists
+
+
+@pytest.mark.slow
+def test_an_own_playbook_imports_an_update_and_a_restart(tmp_path):
+    nodes = fake_nodes.Nodes(tmp_path, 5)
+    nodes.says("restart_lease", {"held": True, "run_id": "r"})
+    nodes.says("orchestrator_service", {"changed": True, "joined_after": 1.0, "done": ["restarted it"]})
+    playbook = nodes.folder / "own.yml"
+    playbook.write_text(json.dumps([{"import_playbook": f"ringrift.p2p.{task}"} for task in ("update", "restart")]))
+    done = nodes.run("playbook", str(playbook), "--check", "-l", "lambda")
+    reports = [json.loads(path.read_text()) for path in sorted(nodes.folder.glob("reports/2*/report.json"))]
+    assert [report["run"]["progress"]["goals"] for report in reports] == [["update"], ["restart"]], done["output"]
+    assert [healthy.address(LAMBDA), "orchestrator_service"] in nodes.remote()

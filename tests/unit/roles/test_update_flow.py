@@ -30,10 +30,10 @@ def test_revisions_are_fetched_before_the_first_restart(tmp_path, monkeypatch):
         "p2p_window": 2,
         "p2p_host": {},
         "orchestrator_source": "present",
-        "orchestrator_update": True,
     }
     play = stages.Stages(tmp_path, (*flow.ACTING, "orchestrator_checkout"))
     text = (stages.ROOT / "playbooks" / "stabilize.yml").read_text(encoding="utf-8")
+    text = text.replace("    __p2p_repair_follows: true\n", "    __p2p_repair_follows: true\n    __p2p_task: update\n")
     done, calls = play(None, list(observed), answers, text=text, **settings)
 
     def asked(module):

@@ -38,7 +38,7 @@ def test_the_only_voter_is_updated_restarted_and_rolled_back(monkeypatch, leader
 
 
 @pytest.mark.parametrize("leader", [VOTER, simulated.MAC])
-@pytest.mark.parametrize("line", ["update.yml", "stabilize.yml -e p2p_force_restart=true"])
+@pytest.mark.parametrize("line", ["update.yml", "restart.yml -l hetzner-0,vultr-1,nebius-2,lambda-3,hetzner-4"])
 def test_the_preview_and_the_run_agree_if_ssh_fails_to_a_voter(monkeypatch, leader, line):
     with simulation.at_work(leader) as operator:
         operator.type(f"{PLAY}setup.yml")

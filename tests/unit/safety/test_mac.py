@@ -104,14 +104,12 @@ def test_a_failed_evaluation_does_not_widen_the_request(operator, mac, monkeypat
     assert list(run.report["run"]["progress"]["remaining"]) == [MAC]
 
 
-@pytest.mark.parametrize(
-    "line", ["stabilize.yml -e orchestrator_update=true", "stabilize.yml -e p2p_force_restart=true"]
-)
-def test_a_released_playbook_never_changes_the_mac(operator, mac, line):
+@pytest.mark.parametrize("task", ["update", "restart"])
+def test_a_task_whose_limit_omits_the_mac_never_changes_it(operator, mac, task):
     operator.push()
-    run = operator.type(PLAY + line)
+    run = operator.type(f"{PLAY}{task}.yml -l {','.join(operator.nodes)}")
     assert is_untouched(mac)
-    assert outcome(run)[1] == (f"{UPDATE} -l {MAC}" if "update" in line else None), operator.transcript()
+    assert outcome(run)[1] == (f"{UPDATE} -l {MAC}" if task == "update" else None), operator.transcript()
 
 
 def test_a_long_wait_ends_with_the_update_of_the_mac(operator, mac):
@@ -158,7 +156,7 @@ def test_edits_in_the_checkout_only_hold_up_the_mac(operator, mac):
 
 def test_an_update_of_the_mac_alone_leads_to_the_commit_that_the_nodes_run(operator, mac):
     commit = operator.push()
-    operator.type(f"{PLAY}stabilize.yml -e orchestrator_update=true")
+    operator.type(f"{UPDATE} -l {','.join(operator.nodes)}")
     operator.push()
     assert outcome(operator.type(f"{UPDATE} -l {MAC}")) == ("done", None), operator.transcript()
     assert mac.commit == commit

@@ -46,7 +46,7 @@ def status(run):
 
 
 @pytest.mark.parametrize(
-    "line", ["stabilize.yml", "setup.yml", "update.yml", "stabilize.yml -e p2p_force_restart=true"]
+    "line", ["stabilize.yml", "setup.yml", "update.yml", "restart.yml -l hetzner-0,vultr-1,nebius-2,lambda-3,hetzner-4"]
 )
 def test_a_bad_commit_reaches_one_worker_and_next_takes_it_back(operator, line):
     good = operator.cluster.newest_commit

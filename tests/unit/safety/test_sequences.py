@@ -129,7 +129,7 @@ def test_undoing_an_update_loses_no_edit_of_the_hosts_file(play, mac_gossips, is
 @pytest.mark.slow
 def test_a_staged_hosts_file_does_not_replace_a_later_edit(play):
     play.begin(leader=MAC, by_hand=(), protected=True, mac_gossips=True)
-    play.update(is_bad=False, tags={"skip_tags": ("restart",)})
+    play.update(is_bad=False, restarts=False)
     play.add_note()
     play.systemctl(WORKER, "restart")
 

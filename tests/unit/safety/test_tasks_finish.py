@@ -180,15 +180,8 @@ TASKS = {
     "update": Task(f"{PLAY}update.yml", set_up_and_push, all_run_main),
     "update with a wait": Task(f"{PLAY}update.yml -e p2p_busy_wait=6h", set_up_and_push, all_run_main),
     "update of one node": Task(f"{PLAY}update.yml -l lambda-3", set_up_and_push, all_run_main, True, FIRST_RESTART),
-    "update by stabilize": Task(f"{PLAY}stabilize.yml -e orchestrator_update=true", set_up_and_push, all_run_main),
     "restart": Task(
         f"{PLAY}restart.yml -l vultr-1,lambda-3,hetzner-4", set_up, restarted("vultr-1", "lambda-3", "hetzner-4"), False
-    ),
-    "restart by stabilize": Task(
-        f"{PLAY}stabilize.yml -l lambda-3,hetzner-4 -e p2p_force_restart=true",
-        set_up,
-        restarted("lambda-3", "hetzner-4"),
-        False,
     ),
     "uninstall": Task(f"{PLAY}uninstall.yml", set_up_and_update, has_only_lost_the_collection, False),
     "retire": Task(

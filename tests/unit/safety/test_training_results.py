@@ -64,7 +64,7 @@ def test_an_update_waits_until_the_result_is_delivered(play, kind, monkeypatch):
 
 def test_an_update_promises_nothing_about_a_training_that_a_revert_would_find(play):
     assert play.last_run.plan_lines[0].endswith("; no training is at risk unless it starts during the run")
-    play.run("stabilize", {"p2p_force_restart": True})
+    play.restart_task()
     assert play.last_run.plan_lines[0].endswith("; no training is at risk")
 
 
@@ -104,7 +104,7 @@ def test_without_a_wait_self_play_is_given_up_and_other_work_skips_its_node_at_o
 def test_a_preview_without_a_wait_predicts_the_skip(play):
     start(play, "training")
     with play.cluster.simulating():
-        run = Run(play.cluster, Command("stabilize", {"p2p_force_restart": True, **steps.NEVER_WAIT}, check=True))
+        run = Run(play.cluster, Command("restart", steps.NEVER_WAIT, tuple(steps.NODES), check=True))
         run.execute()
     assert f"later    {WORKER}: a training, running for 2 min" in run.plan_lines
     assert any(line.endswith(f"skip {WORKER}") for line in run.plan_lines)

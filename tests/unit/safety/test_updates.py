@@ -119,7 +119,7 @@ def test_no_voter_gets_a_commit_that_no_worker_can_try(operator, options):
     commit = operator.push()
     for name in operator.workers:
         operator.start_training(name)
-    run = operator.type(f"{PLAY}stabilize.yml -e orchestrator_update=true{options}")
+    run = operator.type(f"{UPDATE}{options}")
     assert not any(process.commit == commit for process in operator.cluster.starts) and not run.report["changes"]
     assert "no worker has tried the commit yet" in " ".join(run.screen)
 

@@ -63,7 +63,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     skipped: SkippedNodes = {}
     refusals: list[_leader_change.Refusal] = []
     trial = _pulled_commit.Trial()
-    if not _protect.is_only_goal(survey.settings):
+    if survey.task != "protect":
         diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
         diagnosis = _with_forced_restarts(diagnosis, _supervised_nodes(survey, desired.nodes, diagnosis), desired.nodes)
@@ -142,7 +142,7 @@ def _to_change(diagnosis: Diagnosis) -> set[str]:
 
 def _with_keeper_replacements(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> tuple[Diagnosis, SkippedNodes]:
     """Add the restarts that replace keepers of earlier releases. Also return why some have to wait."""
-    if not survey.settings["p2p_protect_by_restart"]:
+    if survey.task != "setup":
         return diagnosis, {}
     names, waiting = _protect.outdated_keepers({name: nodes[name] for name in survey.scope if name in nodes})
     skipped = {name: waiting[name] for name in waiting.keys() - _to_change(diagnosis)}
@@ -150,15 +150,15 @@ def _with_keeper_replacements(survey: Survey, nodes: Nodes, diagnosis: Diagnosis
 
 
 def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
-    """Return the running nodes that `p2p_force_restart` asks to restart."""
-    if not survey.settings["p2p_force_restart"] or survey.inputs.final:
+    """Return the running nodes that the task `restart` is about."""
+    if survey.task != "restart" or survey.inputs.final:
         return []
     return [name for name in survey.scope if name in nodes and _facts.orchestrator_processes(nodes[name].observation)]
 
 
 def _supervised_nodes(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> list[str]:
     """Return the nodes whose own supervisor the set-up replaces with the keeper. One that trains keeps it for now."""
-    if survey.inputs.request.task != "setup" or survey.inputs.final:
+    if survey.task != "setup" or survey.inputs.final:
         return []
     found = {item["node"] for item in diagnosis["findings"] if item["cause_name"] == "RIVAL_MANAGER.supervisor"}
     names = [name for name in survey.scope if name in found and name in nodes and nodes[name].has_keeper]
@@ -254,7 +254,7 @@ def _with_protection(
     survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis, work: WorkPlan, skipped: SkippedNodes
 ) -> tuple[WorkPlan, SkippedNodes]:
     """Add the connected nodes that get the keeper without a restart. Also return why others can't."""
-    nodes, requested = desired.nodes, survey.settings["p2p_protect"]
+    nodes, requested = desired.nodes, survey.task in ("setup", "protect")
     restarting = {*work.restart, *diagnosis["work"]["restart"]}
     # A node that needs new files only gets the keeper with them, in a run that repairs it.
     unrepaired = set(diagnosis["work"]["configure"]).difference(work.configure)

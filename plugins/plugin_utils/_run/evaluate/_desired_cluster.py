@@ -62,7 +62,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         content,
         settings_of,
         find_release,
-        inputs.updates,
+        inputs.updates if survey.task == "update" else None,
         runs_upstream,
         inputs.held,
     )
@@ -79,7 +79,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         None if keeps_voters else _voter_change.requested_change(survey.cluster, survey.views, survey.observations),
         edits,
         _file_findings.manual_edit_findings(blocked, requested),
-        {**desired.nodes, **unprotected} if settings["p2p_protect_by_restart"] else desired.nodes,
+        {**desired.nodes, **unprotected} if survey.task == "setup" else desired.nodes,
         desired.refused,
         desired.not_installed,
         unprotected.keys(),

@@ -58,8 +58,8 @@ def desired_nodes(
 ) -> DesiredNodes:
     """Return the desired state of each observed node.
 
-    `updates` has the revisions for checkouts, from `_checkout_update.agreed_revisions`. `runs_upstream` is set if the
-    cluster runs RingRift's orchestrator. The `held` nodes keep their code.
+    `updates` has the revisions for checkouts, from `_checkout_update.agreed_revisions`, and is None unless the task is
+    an update. `runs_upstream` is set if the cluster runs RingRift's orchestrator. The `held` nodes keep their code.
     """
     desired = DesiredNodes({}, {}, {}, [])
     nodes_by_error: dict[str, list[str]] = {}
@@ -87,6 +87,7 @@ def desired_nodes(
                 continue
             if node_plan["steps_down"]:
                 settings["reset_leader"] = True
+            settings["update"] = updates is not None
             settings["unmet"] = _requested_options.unmet_options(
                 _node_settings.changed_options(variables), settings, observation
             )

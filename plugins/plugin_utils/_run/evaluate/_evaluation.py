@@ -72,7 +72,7 @@ def _selected_nodes(
     """Return the nodes for a run that makes only some repairs, from what a run with all repairs would find."""
     desired = desired_cluster(unfiltered, settings_of, find_release)
     diagnosis = summarize(_comparison.diagnose(unfiltered, desired, ()))
-    if _protect.is_only_goal(settings):
+    if unfiltered.task == "protect":
         return _protect.healthy_nodes(unfiltered.scope, diagnosis)
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     return repairs.nodes(unfiltered.scope, diagnosis["findings"], desired.plan["edits"])

@@ -8,18 +8,12 @@ from __future__ import annotations
 import typing as t
 
 from ....module_utils._service import keeper_state, survival
-from ..._base._settings import Settings
 from ..._diagnosis._types import Diagnosis, DiagnosisSummary
 from ..._diagnosis.node import _protection
 from ..._findings._catalogue import Code
 from ..._node_files import _desired_state, _paths, _pending, _rendering
 from ..._observation._facts import file_digest
 from ._node_work import WorkPlan
-
-
-def is_only_goal(settings: Settings) -> bool:
-    """Return whether a run protects nodes and does nothing else."""
-    return settings["p2p_protect"] and settings.get("p2p_tags") == []
 
 
 def why_unprotectable(node: _desired_state.DesiredNode) -> str | None:

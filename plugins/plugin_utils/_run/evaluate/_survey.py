@@ -14,7 +14,7 @@ from ....module_utils._cluster.view import StabilityResult, View
 from ....module_utils._generation.restored_state import Retained
 from ....module_utils._observation.schema import HostsFile, Observation, RemoteRevision
 from ..._base import _changes, _providers, _text
-from ..._base._request import Request
+from ..._base._request import Playbook, Request
 from ..._base._settings import Settings
 from ..._base._task_results import ConfigResult, ObserveResult
 from ..._diagnosis._activity import Activity
@@ -40,6 +40,8 @@ class EvaluationInputs(t.NamedTuple):
     # The result of checking each node.
     observed: t.Mapping[str, ObserveResult]
     request: Request = Request()
+    # The limit has only Macs, so the task is not about the managed nodes.
+    only_macs: bool = False
     # The views of voters that the run may not change.
     outside: t.Mapping[str, View | None] = {}
     # See `_run_types.RunSetup`.
@@ -132,9 +134,15 @@ class Survey(t.NamedTuple):
     errors: list[str]
 
     @property
+    def task(self) -> Playbook:
+        """Return the task for the managed nodes. With a Mac alone, they keep their code and their processes."""
+        task = self.inputs.request.task
+        return "stabilize" if self.inputs.only_macs and task in ("update", "restart") else task
+
+    @property
     def is_uninstall(self) -> bool:
         """Return whether the run takes the collection off the nodes."""
-        return self.inputs.request.task == "uninstall"
+        return self.task == "uninstall"
 
     @property
     def retained(self) -> list[Retained]:

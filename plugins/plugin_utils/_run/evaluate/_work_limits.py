@@ -14,7 +14,7 @@ from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._observation import _facts
 from ..._plan import _needed_voters, _voter_change
-from . import _job_risks, _leader_change, _leader_forecast, _protect
+from . import _job_risks, _leader_change, _leader_forecast
 from ._desired_cluster import DesiredCluster
 from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
@@ -120,7 +120,7 @@ def leader_refusals(
     )
     unchanged.update((name, f"runs skip {name} ({finding['code']})") for name, finding in survey.report_only.items())
     unchanged.update((name, f"{name} is in maintenance") for name in survey.in_maintenance)
-    selection = "protect does not restart" if _protect.is_only_goal(survey.settings) else "the tags exclude"
+    selection = "protect does not restart" if survey.task == "protect" else "the tags exclude"
     for name in excluded:
         unchanged[name] = f"{selection if name in survey.inputs.observed else '--limit excludes'} {name}"
     is_edit = survey.file_changes["preferred_leader"] or survey.is_leader_edited

@@ -11,6 +11,7 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _text
 from ..._base._command import PlaybookCommand, required_step
 from ..._base._outcome import OutcomeStatus
+from ..._base._request import Playbook
 from ..._findings._catalogue import Code
 from ..._observation import _facts
 from ..._report import _job_text, _report_files, _request
@@ -21,22 +22,22 @@ from ..evaluate import _update_runs
 from ..inputs import _inputs
 from . import _mac_outcome, _waves
 
+_GOALS: dict[Playbook, Goal] = {
+    "update": "update",
+    "restart": "restart",
+    "setup": "protect",
+    "protect": "protect",
+    "rollback": "rollback",
+    "uninstall": "uninstall",
+}
+
 
 def goals(state: RunState) -> list[Goal]:
-    """Return what the operator has asked for besides a repair, the most telling goal first."""
-    settings = state.setup["settings"]
-    task = state.request.task
-    if state.rolls_back:
-        return ["uninstall" if task == "uninstall" else "rollback"]
+    """Return what the operator has asked for besides a repair."""
+    # With a Mac alone, the selected nodes only have their part in a change of leader.
     if state.only_restarts_macs and state.plan.get("selected"):
-        # These nodes only have their part in a change of leader.
         return []
-    requested: dict[Goal, object] = {
-        "update": task == "update" or state.plan.get("commits"),
-        "restart": settings["p2p_force_restart"] and settings.get("p2p_tags") != [],
-        "protect": settings["p2p_protect"],
-    }
-    return [goal for goal, is_requested in requested.items() if is_requested]
+    return [_GOALS[state.request.task]] if state.request.task in _GOALS else []
 
 
 def progress(state: RunState) -> Progress:

@@ -25,8 +25,7 @@ def diagnose() -> str:
     """Check the nodes of the command, without its request. Return the end of the output."""
     (playbook,) = context.CLIARGS["args"]
     words = ["ringrift.p2p.diagnose" if word == playbook else word for word in sys.argv[1:]]
-    unrequested = {"p2p_plan": "", "p2p_force_restart": False, "orchestrator_update": False}
-    return _execute([*words, "-e", json.dumps(unrequested)])
+    return _execute([*words, "-e", json.dumps({"p2p_plan": ""})])
 
 
 def _execute(arguments: t.Sequence[str]) -> str:

@@ -105,6 +105,11 @@ def runs_changing_playbook() -> bool:
     return any(name and name not in _request.READ_ONLY_PLAYBOOKS for name in playbook_names())
 
 
+def only_checks() -> bool:
+    """Return whether the command line has only playbooks of this collection that change nothing."""
+    return runs_only_this_collection() and not runs_changing_playbook()
+
+
 def runs_only_this_collection() -> bool:
     """Return whether the command line has no playbook of the operator, for which its options could be meant."""
     return all(playbook_names())

@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._base._settings import Settings
 from ..._findings import _findings
 from ..._findings._catalogue import CATALOGUE, RepairKind
 from ..._findings._findings import Finding
@@ -133,8 +132,3 @@ class RepairSelection:
             return [name for name in scope if name not in skipped]
         chosen = {*self.edits(edits), *(finding["node"] for finding, repair in tagged if repair in self.repairs)}
         return [name for name in scope if name in chosen]
-
-
-def for_protect(settings: Settings) -> Settings:
-    """Return the settings for the playbook `protect`: it protects, and chooses no repair."""
-    return {**settings, "p2p_protect": True, "p2p_protect_by_restart": False, "p2p_tags": []}

@@ -19,7 +19,7 @@ from ansible.utils.display import Display
 from ansible.utils.vars import load_extra_vars
 
 from ....module_utils._observation.schema import Observation
-from ..._base import _providers, _regular_file, _settings
+from ..._base import _booleans, _providers, _regular_file, _settings
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
 from ..._base._request import Playbook
@@ -70,11 +70,10 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     raw_values = _raw_options(public_options, task_vars)
     if not _requests_leader(action, [raw_values, *variables_by_host.values()]):
         raw_values.pop("p2p_leader", None)
-    # In a file, these would restart the cluster in every run, and confirm every timeout of the leader.
-    for name in ("p2p_force_restart", "p2p_switched_off"):
-        if raw_values.get(name) and name not in _command_line.typed_variables():
-            display.warning(f"{name} is ignored, because it only counts if you type it after -e")
-            del raw_values[name]
+    # In a file, this would confirm every timeout of the leader.
+    if raw_values.get("p2p_switched_off") and "p2p_switched_off" not in _command_line.typed_variables():
+        display.warning("p2p_switched_off is ignored, because it only counts if you type it after -e")
+        del raw_values["p2p_switched_off"]
     mutes, mute_warnings = _mutes.usable(
         raw_values.pop("p2p_muted_findings", None), functools.partial(_rendered, action)
     )
@@ -101,6 +100,10 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     # An unknown name that is typed for a playbook of the collection already has its error.
     has_own_playbook = not _command_line.runs_only_this_collection()
     refused = set() if has_own_playbook else _command_line.typed_variables().keys() - {*options, *_node_options()}
+    removed = _removed_options(action, [task_vars, *variables_by_host.values()], refused)
+    # A line in the settings file must not stop the scheduled check.
+    (typed_warnings if _command_line.only_checks() else errors).extend(removed)
+    refused.update(_typed_variables.REMOVED_OPTIONS)
     play_variables = _without(task_vars, refused)
     host_variables = {host: _without(scope, refused) for host, scope in variables_by_host.items()}
     host_validation = _settings.validate_host_variables(
@@ -140,7 +143,6 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
         if task not in ("stabilize", "plan", "diagnose") or run_settings["p2p_leader"] or run_settings["p2p_rotation"]:
             errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
     if task == "protect":
-        run_settings = _tags.for_protect(run_settings)
         if run_settings["p2p_leader"]:
             errors.append("protect cannot change the leader. Run stabilize with p2p_leader.")
         if run_settings["p2p_gone"]:
@@ -154,6 +156,19 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     for warning in [*mute_warnings, *unmatched]:
         display.warning(warning)
     return run_settings
+
+
+def _removed_options(action: ActionBase, scopes: t.Sequence[RawVariables], reported: t.Container[str]) -> list[str]:
+    """Return a message for each former option for a task that a file or a playbook switches on."""
+    messages = []
+    for name in _typed_variables.REMOVED_OPTIONS:
+        values = []
+        for scope in scopes:
+            with contextlib.suppress(ValueError):
+                values += [_rendered(action, scope[name])] if name in scope else []
+        if name not in reported and any(_booleans.parse_boolean(str(value)) for value in values):
+            messages.append(_typed_variables.removal_message(name))
+    return messages
 
 
 def _without(variables: RawVariables, names: t.Container[str]) -> RawVariables:
@@ -347,16 +362,9 @@ def rendered_variable(action: ActionBase, state: RunState, hosts: t.Iterable[str
 class NodeSettingsReader:
     """Reads the operator's settings for a node, and renders them with that node's variables."""
 
-    def __init__(
-        self,
-        action: ActionBase,
-        task_vars: Variables,
-        generated_secrets: t.Mapping[str, str],
-        overrides: Variables | None = None,
-    ) -> None:
+    def __init__(self, action: ActionBase, task_vars: Variables, generated_secrets: t.Mapping[str, str]) -> None:
         """Prepare the reader. `generated_secrets` are used for secrets that the operator has not set."""
         self._task, self._loader, self._generated_secrets = action._task, action._loader, generated_secrets
-        self._overrides = overrides or {}
         hostvars = task_vars["hostvars"]
         self._inventory, self._manager = hostvars._inventory, hostvars._variable_manager
         # The cluster, marked so that it is never templated. It is large, so it is converted only once.
@@ -390,7 +398,6 @@ class NodeSettingsReader:
             except AnsibleError as exc:
                 render_errors.append(f"{option} can't be rendered: {exc}")
                 del values[option]
-        values.update(self._overrides)
         if self._skips_restarts:
             values["orchestrator_restart"] = False
         valid, validation_errors = _settings.validate(_node_options(), values)

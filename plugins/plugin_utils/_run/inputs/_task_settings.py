@@ -24,10 +24,9 @@ def with_task(settings: Settings, task: Playbook, can_wait_outside: bool) -> Set
         and busy.waits(settings["p2p_busy"], settings["p2p_busy_wait"] - MAX_LEASED_WAIT)
     ):
         settings["long_wait"], settings["p2p_busy_wait"] = settings["p2p_busy_wait"], MAX_LEASED_WAIT
-    if task == "setup":
-        settings["p2p_protect"] = settings["p2p_protect_by_restart"] = True
-    elif task == "restart":
-        settings["p2p_force_restart"] = True
+    if task == "protect":
+        # It chooses no repair.
+        settings["p2p_tags"] = []
     elif task == "uninstall":
         # Every run's ID sorts after this one.
         settings["p2p_run"] = "0"

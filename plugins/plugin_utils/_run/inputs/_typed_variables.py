@@ -32,11 +32,14 @@ _READ_BY = {
     "p2p_rotation": ("rotate", "stabilize"),
     "p2p_leader": (*_REPAIRS, "protect", "rollback", "recover"),
     "p2p_gone": (*_REPAIRS, "protect", "recover"),
-    "p2p_force_restart": (*_REPAIRS, "recover", "rotate"),
-    "orchestrator_update": (*_REPAIRS, "protect", "recover", "rotate"),
 }
-# The value that a task gives a setting.
-_FIXED_BY_TASK = {"update": "orchestrator_update", "restart": "p2p_force_restart", "setup": "p2p_protect"}
+# The options with which `stabilize` did a task before 2.0.0, and the playbook for it.
+REMOVED_OPTIONS = {
+    "orchestrator_update": _catalogue.UPDATE_ALL,
+    "p2p_force_restart": _catalogue.RESTART_NODE.limited_to("<node>"),
+    "p2p_protect": _catalogue.SETUP,
+    "p2p_protect_by_restart": _catalogue.SETUP,
+}
 # The words with which people guess at a task, and its command.
 _GUESSES = {
     "update|upgrade|pull|deploy": _catalogue.UPDATE_ALL,
@@ -71,6 +74,15 @@ def unread(playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVari
     return dict([*_settings_of_other_playbooks(playbook, typed), *_revision_without_update(playbook, typed, variables)])
 
 
+def removal_message(name: str) -> str:
+    """Return what replaces one of the `REMOVED_OPTIONS`."""
+    command = REMOVED_OPTIONS[name]
+    return (
+        f"{name} is no longer a setting. Remove it, and run `{command}`, or import the playbook "
+        f"ringrift.p2p.{command.request.task} in your own."
+    )
+
+
 def _is_off(value: object) -> bool:
     text = "" if value is None else str(value).strip()
     return not text or _booleans.parse_boolean(text) is False
@@ -87,7 +99,9 @@ def _unknown_names(
         guessed = (
             command for words, command in _GUESSES.items() if re.fullmatch(rf"(p2p_|orchestrator_)?({words})", name)
         )
-        if command := next(guessed, None):
+        if name in REMOVED_OPTIONS:
+            yield removal_message(name)
+        elif command := next(guessed, None):
             yield f"{name} is not a setting. For that, run `{command}`."
         elif _COMMIT_GUESS.match(name):
             command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision=<revision>"
@@ -104,12 +118,6 @@ def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterat
     for name, playbooks in _READ_BY.items():
         if name in typed and playbook not in playbooks and not (_is_off(typed[name]) and str(typed[name]) != "0"):
             yield (name, f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
-    fixed = _FIXED_BY_TASK.get(playbook)
-    if fixed and fixed in typed and _is_off(typed[fixed]):
-        yield (
-            fixed,
-            f"{fixed}={typed[fixed]} contradicts {playbook}. For a repair only, run `{_catalogue.STABILIZE}`.",
-        )
 
 
 def _revision_without_update(
@@ -119,8 +127,7 @@ def _revision_without_update(
     if not revision or playbook == "update":
         return
     deploys = any(
-        not _is_off(scope.get("orchestrator_update"))
-        or scope.get("orchestrator_source") not in (None, "", "present", "embedded", "local")
+        scope.get("orchestrator_source") not in (None, "", "present", "embedded", "local")
         for scope in variables.values()
     )
     if not deploys or playbook in ("rollback", "uninstall"):

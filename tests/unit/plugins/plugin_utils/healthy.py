@@ -17,6 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import 
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes import PublicProcess
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings, _paths, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _desired_nodes, _evaluation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan
@@ -174,6 +175,8 @@ def judge(text, scope, observed, **more):
 def judge_complete(text, scope, observed, **more):
     """Return the same for complete observations, at no cost besides that of the judgement."""
     settings, by = {**SETTINGS, **more.pop("settings", {})}, more.pop("given", given)
+    # Tests pass the task along with the settings.
+    more["request"] = Request(settings.pop("task", "stabilize"))
     return _evaluation.evaluate(
         text.encode(), "hosts.yaml", settings, scope, _evaluation.EvaluationInputs(observed, **more), by, dict
     )

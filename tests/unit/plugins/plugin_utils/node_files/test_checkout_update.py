@@ -48,8 +48,10 @@ def observed(monkeypatch):
     return checkouts(monkeypatch)
 
 
-def judge(observed, updates=None, **settings):
-    return healthy.judge(TEXT, sorted(observed), observed, given=given(**settings), updates=updates)
+def judge(observed, updates=None, task="stabilize", **settings):
+    return healthy.judge(
+        TEXT, sorted(observed), observed, given=given(**settings), updates=updates or {}, settings={"task": task}
+    )
 
 
 def offered(observed, **revisions):
@@ -67,7 +69,7 @@ def test_all_nodes_get_the_same_revision_until_the_end_of_the_run(observed):
     assert not judge(observed)["act"]
     first = next(iter(observed))
     updates = offered(observed, **{first.replace("-", "_"): NEW})
-    judgement = judge(observed, updates, orchestrator_update=True)
+    judgement = judge(observed, updates, task="update")
     assert judgement["configure"] == sorted(observed) and sorted(sum(judgement["waves"], [])) == sorted(observed)
     for node in judgement["nodes"].values():
         assert {**node["files"][0], "path": ""} == {"path": "", "revision": NEW, "branch": "main"}
@@ -78,12 +80,12 @@ def test_all_nodes_get_the_same_revision_until_the_end_of_the_run(observed):
     for item in observed.values():
         item["observation"]["orchestrator"].update(revision=NEW, running_revision=NEW)
         item["observation"]["offered"] = None
-    assert not judge(observed, updates, orchestrator_update=True)["act"]
+    assert not judge(observed, updates, task="update")["act"]
 
 
 def test_a_node_whose_remote_fails_is_reported_and_not_changed(observed):
     alone = sorted(observed)[-1]
-    judgement = judge(observed, offered(observed, **{alone.replace("-", "_"): None}), orchestrator_update=True)
+    judgement = judge(observed, offered(observed, **{alone.replace("-", "_"): None}), task="update")
     assert alone not in judgement["touched"] and len(judgement["touched"]) == len(observed) - 1
     assert judgement["refused"] == {alone: ["its code can't be updated: git ls-remote: Permission denied (publickey)."]}
 
@@ -105,7 +107,7 @@ def test_an_update_that_no_node_can_do_is_refused_and_not_ignored(observed, revi
     updates = offered(observed, **{name.replace("-", "_"): None for name in observed})
     for item in observed.values():
         item["observation"]["orchestrator"].update(revision=revision, running_revision=revision)
-    judgement = judge(observed, updates, orchestrator_update=True)
+    judgement = judge(observed, updates, task="update")
     assert sorted(judgement["refused"]) == sorted(observed) and judgement["touched"] == []
     assert "Permission denied" in judgement["refused"][COORDINATOR][0]
 
@@ -120,7 +122,7 @@ def test_packages_are_looked_for_where_the_orchestrator_finds_them(observed):
     paths = {"folders": ["/opt/lib"], "user_base": "/home/ubuntu/.local"}
     for item in observed.values():
         item["observation"]["orchestrator"]["imports"].update(paths)
-    for node in judge(observed, offered(observed), orchestrator_update=True)["nodes"].values():
+    for node in judge(observed, offered(observed), task="update")["nodes"].values():
         assert [node["fetches"]["import_folders"], node["fetches"]["user_base"]] == list(paths.values())
 
 
@@ -140,7 +142,7 @@ def test_a_mixed_checkout_is_reported_with_a_command_that_keeps_its_commit(obser
 def test_an_update_to_its_own_commit_repairs_and_restarts_a_mixed_checkout(observed):
     observed["lambda-3"]["observation"]["orchestrator"].update(stale_files=["ai-service/app/main.py"])
     updates = offered(observed, **{name.replace("-", "_"): OLD for name in observed})
-    run_plan = judge(observed, updates, orchestrator_update=True)
+    run_plan = judge(observed, updates, task="update")
     assert list(findings_of(run_plan, "lambda-3")) == ["CONFIG_DRIFT.update"]
     assert run_plan["waves"] == [["lambda-3"]]
     work = run_plan["nodes"]["lambda-3"]
@@ -161,7 +163,7 @@ def test_a_short_commit_id_that_one_node_has_resolved_counts_for_all(observed):
         item["observation"]["offered"] = {"name": NEW[:7], "reference": None, "revision": None, "error": "timed out"}
     observed["lambda-3"]["observation"]["offered"].update(revision=NEW, error=None)
     updates = _checkout_update.agreed_revisions(observed)
-    run_plan = judge(observed, updates, orchestrator_update=True, orchestrator_revision=NEW[:7])
+    run_plan = judge(observed, updates, task="update", orchestrator_revision=NEW[:7])
     assert [work["fetches"]["revision"] for work in run_plan["nodes"].values()] == [NEW] * len(observed)
 
 

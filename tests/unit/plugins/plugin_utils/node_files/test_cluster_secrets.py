@@ -14,6 +14,7 @@ from types import SimpleNamespace
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets, _paths, _rendering
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _evaluation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _secrets_file
@@ -48,7 +49,17 @@ class Cluster:
         )
         return [value.split("\n") for value in kept.values.values()]
 
-    def __call__(self, rotation=None, first=True, acts=True, reached=None, scope=None, previews=None, **variables):
+    def __call__(
+        self,
+        rotation=None,
+        first=True,
+        acts=True,
+        reached=None,
+        scope=None,
+        previews=None,
+        task="stabilize",
+        **variables,
+    ):
         """Evaluate the cluster, change the nodes in `reached` (by default all), and return the run plan."""
         scope = list(self.observed) if scope is None else scope
         settings = {**healthy.SETTINGS, "p2p_rotation": rotation}
@@ -60,7 +71,9 @@ class Cluster:
                 "hosts.yaml",
                 settings,
                 scope,
-                _evaluation.EvaluationInputs({name: self.observed[name] for name in scope}, previews=previews),
+                _evaluation.EvaluationInputs(
+                    {name: self.observed[name] for name in scope}, Request(task), previews=previews
+                ),
                 lambda *_unused: ({**variables, "made_secrets": made}, []),
                 dict,
             )
@@ -183,7 +196,7 @@ def test_nodes_of_the_first_release_with_a_token_are_changed_all_at_once(tmp_pat
     assert "release 1.0.0" not in str(cluster(**given)["refused"])
     cluster = Cluster(tmp_path)
     seen = first_release(cluster, *cluster.observed)
-    judgement = cluster(**given, orchestrator_update=True)
+    judgement = cluster(**given, task="update")
     assert judgement["configure"] == [] and judgement["waves"] == []
     assert set(judgement["refused"]) == set(cluster.observed)
     assert all("stop the orchestrator on all nodes" in why for (why,) in judgement["refused"].values())

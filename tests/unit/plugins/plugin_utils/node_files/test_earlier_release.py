@@ -56,7 +56,7 @@ def observed(whole, request):
     return found
 
 
-def judge(observed, text=TEXT, **variables):
+def judge(observed, text=TEXT, task="stabilize", **variables):
     """Return the run plan with these variables for one node."""
 
     def given(name, cluster, seen, planned):
@@ -64,7 +64,7 @@ def judge(observed, text=TEXT, **variables):
         more, wrong = _settings.validate(_role_options.options("orchestrator"), variables)
         return {**found, **(more if name == NODE else {})}, [*faults, *wrong]
 
-    return healthy.judge(text, sorted(observed), observed, given=given)
+    return healthy.judge(text, sorted(observed), observed, given=given, settings={"task": task})
 
 
 def restarts(judgement):
@@ -90,15 +90,11 @@ def test_an_upgrade_of_the_collection_changes_no_node(observed):
         {"orchestrator_user": "ubuntu"},
         {"orchestrator_python": "/opt/venv/bin/python"},
         {"orchestrator_cluster_token": f"{healthy.TOKEN}\nthe one before"},
-        {"orchestrator_update": True},
     ],
     ids=lambda variables: next(iter(variables)),
 )
 def test_a_changed_setting_rewrites_all_files(observed, variables):
     judgement = judge(observed, **variables)
-    if variables == {"orchestrator_update": True} and observed[NODE]["observation"]["running"]["generation"] != EARLIER:
-        assert not judgement["act"]
-        return
     assert (judgement["configure"], restarts(judgement)) == ([NODE], [NODE])
     work = judgement["nodes"][NODE]
     assert work["generation"].startswith(_desired_state.IDENTITY_PREFIX)
@@ -292,3 +288,8 @@ def test_the_hosts_file_overrides_a_saved_port():
     before, result = moved_container(["--advertise-port", "40001"], port=40002)
     assert result["generation"] != before and "--advertise-port=40002" in wanted.content(result, _paths.START)
     assert "--advertise-port" in wanted.files(result)[original_command.PATH]["command_of"]["overridden"]
+
+
+def test_an_update_replaces_the_embedded_orchestrator_of_an_earlier_release(observed):
+    is_earlier = observed[NODE]["observation"]["running"]["generation"] == EARLIER
+    assert (NODE in restarts(judge(observed, task="update"))) is is_earlier

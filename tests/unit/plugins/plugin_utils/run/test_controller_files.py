@@ -47,7 +47,7 @@ def test_next_repeats_a_providers_settings_but_no_other_variable_with_its_prefix
 
 def test_next_repeats_the_typed_options_but_no_secret(monkeypatch):
     typed = [
-        "orchestrator_update=true own=1 orchestrator_cluster_token=SECRET",
+        "p2p_add_relays=true own=1 orchestrator_cluster_token=SECRET",
         '{"p2p_pinned_seeds": [], "orchestrator_environment": {"A": "SECRET"}}',
         "orchestrator_repository=https://me:SECRET@example.com/r.git",
     ]
@@ -57,7 +57,7 @@ def test_next_repeats_the_typed_options_but_no_secret(monkeypatch):
     step = _next_step.next_step(
         cases.diagnosed(diagnose_only=False, check_mode=True, request=request, secret_options=hidden)
     )
-    assert step.command.endswith("""stabilize -e orchestrator_update=true -e '{"p2p_pinned_seeds": []}'""")
+    assert step.command.endswith("""stabilize -e p2p_add_relays=true -e '{"p2p_pinned_seeds": []}'""")
     assert all(name in step.why for name in ("cluster_token", "environment", "repository")) and "SECRET" not in str(
         step
     )

@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _job_t
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, WORKER, Cluster
 
 HOUR = 3600.0
-FORCED = {"p2p_force_restart": True}
+FORCED = {"task": "restart"}
 
 
 @pytest.fixture

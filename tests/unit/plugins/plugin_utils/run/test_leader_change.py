@@ -35,7 +35,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
 OLD = OTHER
 RUN = "20260201T030000.000000Z"
 VARIABLE, RAFT = "RINGRIFT_IS_COORDINATOR", "RINGRIFT_RAFT_ENABLED"
-PROTECT = {"p2p_protect": True, "p2p_tags": []}
+PROTECT = {"task": "protect", "p2p_tags": []}
 
 
 def led_by(name, switch=True):

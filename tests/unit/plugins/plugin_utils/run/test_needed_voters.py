@@ -73,7 +73,7 @@ def hanging(observed, *names):
 )
 def test_a_hung_voter_needs_the_guard_too(observed, hung, lost, skipped):
     observed = without_ssh(hanging(unseen(observed, *lost), *hung), *lost)
-    judgement = judge(observed, TEXT, settings={"p2p_force_restart": True})
+    judgement = judge(observed, TEXT, settings={"task": "restart"})
     assert ("SERVICE_HUNG", VOTER) in codes(judgement) and judgement["refused"].keys() == skipped
 
 
@@ -87,15 +87,15 @@ def order_of(judgement):
 
 @pytest.mark.parametrize("fault", [hanging, down])
 @pytest.mark.parametrize("name", [LEADER, THIRD])
-@pytest.mark.parametrize("settings", [{"p2p_leader": VOTER}, {"p2p_force_restart": True}], ids=["failover", "all"])
+@pytest.mark.parametrize("settings", [{"p2p_leader": VOTER}, {"task": "restart"}], ids=["failover", "all"])
 def test_a_missing_voter_is_back_before_another_one_stops(observed, fault, name, settings):
     first, *later = filter(VOTERS.__contains__, order_of(judge(fault(observed, name), TEXT, settings=settings)))
     assert first == name and VOTER in later
 
 
 def test_a_leader_that_is_down_does_not_wait_for_the_workers(observed):
-    assert order_of(judge(observed, TEXT, settings={"p2p_force_restart": True}))[-1] == LEADER
-    assert order_of(judge(down(observed, LEADER), TEXT, settings={"p2p_force_restart": True}))[0] == LEADER
+    assert order_of(judge(observed, TEXT, settings={"task": "restart"}))[-1] == LEADER
+    assert order_of(judge(down(observed, LEADER), TEXT, settings={"task": "restart"}))[0] == LEADER
 
 
 def test_the_proposed_failover_needs_no_restart_of_a_voter(observed):
@@ -116,7 +116,7 @@ def test_a_failover_to_a_needed_voter_is_refused_before_any_change(observed, kee
 
 
 def test_workers_still_restart(observed):
-    judgement = judge(gone(observed, THIRD), TEXT, settings={"p2p_force_restart": True})
+    judgement = judge(gone(observed, THIRD), TEXT, settings={"task": "restart"})
     assert {name for wave in judgement["waves"] for name in wave} == observed.keys() - set(VOTERS)
     assert judgement["refused"].keys() == {LEADER, VOTER}
 

@@ -24,7 +24,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_u
     without_ssh,
 )
 
-RESTART = {"p2p_force_restart": True}
+RESTART = {"task": "restart"}
 UP, AWAY = VOTERS[:3], VOTERS[3:]
 
 

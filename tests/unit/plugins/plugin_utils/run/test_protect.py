@@ -26,7 +26,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import
 
 UNPROTECTED = {"keeper": False, "watcher": False, "outdated_watcher": False, "hang_seconds": None, "last_hang": None}
 WATCHED = {**UNPROTECTED, "watcher": True, "hang_seconds": 180}
-PROTECT_ONLY = {"p2p_protect": True, "p2p_tags": []}
+PROTECT_ONLY = {"task": "protect", "p2p_tags": []}
 
 
 @pytest.fixture
@@ -52,13 +52,13 @@ def report_of(judgement, **run):
     return _report.build(judgement["before"], None, {}, {**report_cases.RUN, **run}, cluster=judgement["cluster"])
 
 
-def test_without_the_setting_healthy_nodes_are_only_reported(observed):
+def test_in_a_repair_healthy_nodes_are_only_reported(observed):
     judgement = judge(observed)
     assert not judgement["act"] and judgement["before"]["healthy"]
     assert findings(judgement, "UNPROTECTED").keys() == observed.keys()
 
 
-@pytest.mark.parametrize("settings", [{"p2p_protect": True}, PROTECT_ONLY])
+@pytest.mark.parametrize("settings", [{"task": "setup"}, PROTECT_ONLY])
 def test_every_healthy_node_gets_the_keeper_and_none_restarts(observed, settings):
     judgement = judge(observed, settings)
     assert judgement["configure"] == sorted(observed) and judgement["waves"] == [] and judgement["evidence"] == []
@@ -68,8 +68,8 @@ def test_every_healthy_node_gets_the_keeper_and_none_restarts(observed, settings
         assert all(text in files[_paths.START] for text in ("lock_guard.pyz", "KEEPER_HANG_SECONDS=180", "--peers"))
 
 
-@pytest.mark.parametrize(("settings", "waves"), [({"p2p_protect": True}, [[own.WORKER]]), (PROTECT_ONLY, [])])
-def test_only_stabilize_also_repairs_a_node_that_is_down(observed, settings, waves):
+@pytest.mark.parametrize(("settings", "waves"), [({"task": "setup"}, [[own.WORKER]]), (PROTECT_ONLY, [])])
+def test_only_setup_also_repairs_a_node_that_is_down(observed, settings, waves):
     seen = observed[own.WORKER]["observation"]
     seen.update(processes=[], health=None)
     seen["view"].update(answers=False, peers={})
@@ -191,25 +191,25 @@ def test_an_outdated_keeper_is_replaced_on_request_unless_its_jobs_would_be_lost
     seen["service"]["keeper"] = {"files_at_start": {}, "files_now": {}, "revision": revision, "installed_revision": 0}
     seen["jobs"]["training"] = jobs
     assert not judge(protected)["waves"] and not judge(protected, PROTECT_ONLY)["waves"]
-    run_plan = judge(protected, {"p2p_protect_by_restart": True})
+    run_plan = judge(protected, {"task": "setup"})
     assert run_plan["waves"] == [[own.WORKER]] * restarts and (own.WORKER in run_plan["refused"]) == (jobs > revision)
     assert not restarts or run_plan["nodes"][own.WORKER]["state"] == "restarted"
 
 
 def test_a_healthy_node_restarts_on_request_and_only_once(protected):
-    requested = {"p2p_force_restart": True}
+    requested = {"task": "restart"}
     run_plan = judge(protected, requested)
     assert {name for wave in run_plan["waves"] for name in wave} == set(protected)
     assert {work["state"] for work in run_plan["nodes"].values()} == {"restarted"}
     assert all(len(wave) == 1 for wave in run_plan["waves"] if own.VOTER in wave)
-    assert not judge(protected, {**requested, **PROTECT_ONLY})["waves"]
-    assert not own.judge(protected, settings=requested, final=True)["waves"]
+    given = healthy.given_with(orchestrator_cluster_token="", orchestrator_election_password="")
+    assert not healthy.judge(own.TEXT, list(protected), protected, given=given, settings=requested, final=True)["waves"]
 
 
 def test_an_unprotected_node_that_restarts_on_request_gets_its_files_first(observed):
-    run_plan = judge(observed, {"p2p_force_restart": True})
+    run_plan = judge(observed, {"task": "restart"})
     assert run_plan["configure"] == sorted(name for wave in run_plan["waves"] for name in wave) == sorted(observed)
-    assert judge(observed, {"p2p_force_restart": True}, restart=False)["touched"] == []
+    assert judge(observed, {"task": "restart"}, restart=False)["touched"] == []
 
 
 @pytest.fixture
@@ -222,7 +222,7 @@ def earlier_release(observed):
 
 
 def test_next_does_not_repeat_protect_for_a_node_that_only_a_restart_protects(earlier_release):
-    command = f"ansible-playbook ringrift.p2p.stabilize -l {own.WORKER} -e p2p_protect_by_restart=true"
+    command = f"ansible-playbook ringrift.p2p.setup -l {own.WORKER}"
     run_plan = judge(earlier_release, PROTECT_ONLY)
     report = {**report_of(run_plan, protects=True), "reached": False}
     assert not run_plan["act"] and _next_step.next_step(report).command == command
@@ -244,16 +244,16 @@ def embedded():
 
 @pytest.mark.parametrize("requested", [False, True])
 def test_an_embedded_orchestrator_is_only_restarted_for_its_protection_on_request(embedded, requested):
-    settings = {"p2p_protect": True, "p2p_protect_by_restart": requested}
+    settings = {"task": "setup"} if requested else PROTECT_ONLY
     run_plan = healthy.judge(own.TEXT, list(embedded), embedded, settings=settings)
     assert run_plan["waves"] == [[own.WORKER]] * requested
     assert (own.WORKER in run_plan["refused"]) != requested
     if not requested:
-        assert "p2p_protect_by_restart" in _next_step.next_step(report_of(run_plan, diagnose_only=True)).command
+        assert "setup -l" in _next_step.next_step(report_of(run_plan, diagnose_only=True)).command
 
 
 def test_a_node_that_needs_no_restart_for_its_protection_gets_none(observed):
-    run_plan = judge(observed, {"p2p_protect": True, "p2p_protect_by_restart": True})
+    run_plan = judge(observed, {"task": "setup"})
     assert run_plan["configure"] == sorted(observed) and run_plan["waves"] == []
 
 
@@ -287,12 +287,12 @@ def test_a_modified_program_is_written_again_without_a_restart(protected, path, 
 def test_a_node_that_is_repaired_without_a_restart_is_protected_in_the_same_run(observed):
     seen = observed[own.WORKER]["observation"]
     seen["rivals"] = [{"kind": "cron", "name": "watchdog", "location": "/etc/cron.d/w", "active": False, "held": True}]
-    run_plan = judge(observed, {"p2p_protect": True})
+    run_plan = judge(observed, {"task": "setup"})
     work = run_plan["nodes"][own.WORKER]
     assert run_plan["waves"] == [] and run_plan["left_paused"] == [own.WORKER] and work["protect"]
 
 
-@pytest.mark.parametrize("settings", [PROTECT_ONLY, {"p2p_force_restart": True}])
+@pytest.mark.parametrize("settings", [PROTECT_ONLY, {"task": "restart"}])
 def test_no_node_gets_a_seed_list_that_was_refused(observed, settings):
     text = own.TEXT.replace("    ssh_user: root\n", "    ssh_user: root\n    is_ephemeral: true\n")
     run_plan = judge(observed, settings, text=text)
@@ -319,7 +319,7 @@ def test_a_node_with_correct_files_and_an_old_voter_list_is_told_to_restart(prot
     assert [group["first"] for group in groups if group["code"] == "VOTERS_DIFFER"] == [
         f"ansible-playbook ringrift.p2p.restart -l {own.WORKER}"
     ]
-    restart = judge(protected, {"p2p_force_restart": True})["nodes"][own.WORKER]
+    restart = judge(protected, {"task": "restart"})["nodes"][own.WORKER]
     assert restart["state"] == "restarted"
 
 
@@ -333,12 +333,17 @@ def test_the_rollback_of_any_protect_does_not_restart_the_original_orchestrator(
     assert node.calls == ["node_config rolled_back"]
 
 
-def test_a_node_with_other_work_that_cannot_be_protected_has_the_reason(embedded):
+def test_a_node_with_other_work_that_cannot_be_protected_has_the_reason(observed):
     def evaluate(**inputs):
-        return healthy.judge(own.TEXT, list(embedded), embedded, settings={"p2p_protect": True}, **inputs)
+        given = healthy.given_with(orchestrator_cluster_token="", orchestrator_election_password="")
+        return healthy.judge(own.TEXT, list(observed), observed, given=given, settings={"task": "setup"}, **inputs)
 
-    reason = "it can't be protected without a restart: it runs the embedded orchestrator"
-    seen = embedded[own.WORKER]["observation"]
+    reason = "it can't be protected without a restart: the keeper can't run its orchestrator"
+    for name, item in observed.items():
+        item["observation"]["protection"] = dict(UNPROTECTED if name == own.WORKER else WATCHED)
+    seen = observed[own.WORKER]["observation"]
+    # RingRift would take a keeper with this interpreter for a training.
+    seen["python"].update(executable="/home/trainer/bin/python", in_use="/home/trainer/bin/python")
     seen["rivals"] = [{"kind": "cron", "name": "watchdog", "location": "/etc/cron.d/w", "active": False, "held": True}]
     run_plan = evaluate()
     assert run_plan["touched"] == [own.WORKER] and own.WORKER not in run_plan["refused"] and not run_plan["waves"]

@@ -142,3 +142,19 @@ def test_a_typo_of_one_host_is_refused_although_another_host_has_the_setting(val
 def test_a_typo_that_would_change_a_setting_is_an_error_anywhere(name, value, intended, monkeypatch):
     with pytest.raises(AnsibleActionFail, match=f"Did you mean {intended}"):
         run_with(monkeypatch, "site.yml", **{name: value})
+
+
+@pytest.mark.parametrize("name", ["orchestrator_update", "p2p_force_restart", "p2p_protect", "p2p_protect_by_restart"])
+@pytest.mark.parametrize("playbook", ["ringrift.p2p.stabilize", "site.yml"])
+def test_a_former_option_for_a_task_is_refused_wherever_it_is_set(monkeypatch, name, playbook):
+    with pytest.raises(AnsibleActionFail) as error:
+        run_with(monkeypatch, playbook, **{name: "yes"})
+    assert str(error.value).count(name) == 1
+    assert "import the playbook ringrift.p2p." in str(error.value)
+
+
+@pytest.mark.parametrize(
+    ("playbook", "value"), [("ringrift.p2p.diagnose", True), ("ringrift.p2p.update", False), ("site.yml", ["ssh"])]
+)
+def test_a_former_option_stops_no_check_and_no_run_in_which_it_requests_nothing(monkeypatch, playbook, value):
+    assert "p2p_protect" not in run_with(monkeypatch, playbook, p2p_protect=value)

@@ -34,8 +34,10 @@ def outcome(playbook, typed, stored=(), nodes=tuple(NODES)):
         ("rollback", {"orchestrator_revision": "7eddfab"}, "error", "p2p.update"),
         ("restart", {"orchestrator_revision": "main"}, "error", "p2p.update"),
         ("diagnose", {"orchestrator_revision": "main"}, "warning", "p2p.update"),
-        ("stabilize", {"orchestrator_revision": "main", "orchestrator_update": "false"}, "error", "no effect"),
-        ("stabilize", {"orchestrator_revision": "main", "orchestrator_update": "yes"}, "accepted", ""),
+        ("stabilize", {"orchestrator_revision": "main", "orchestrator_update": "yes"}, "error", "p2p.update`"),
+        ("stabilize", {"p2p_force_restart": "true"}, "error", "p2p.restart -l <node>`"),
+        ("stabilize", {"p2p_protect": "true"}, "error", "p2p.setup`"),
+        ("plan", {"p2p_protect_by_restart": "true"}, "error", "p2p.setup`"),
         ("stabilize", {"orchestrator_revision": "main", "orchestrator_source": "git"}, "accepted", ""),
         ("update", {"orchestrator_revision": "main", "ansible_user": "x", "p2p_hosts_file": "y"}, "accepted", ""),
         ("stabilize", {"p2p_update": "true"}, "error", "p2p.update`"),
@@ -53,7 +55,7 @@ def outcome(playbook, typed, stored=(), nodes=tuple(NODES)):
         ("rollback stabilize", {"p2p_run": "0"}, "accepted", ""),
         ("update", {"ticket": "17"}, "error", "ticket is neither"),
         ("update", {"branch": "dev"}, "error", "orchestrator_revision=<revision>"),
-        ("update", {"orchestrator_update": "false"}, "error", "contradicts update"),
+        ("update", {"orchestrator_update": "false"}, "error", "no longer a setting"),
         ("update", {"p2p_run": "0"}, "error", "belongs to the playbook rollback"),
         ("stabilize", {"p2p_survivors": "a"}, "error", "belongs to the playbook recover"),
         ("uninstall", {"p2p_leader": "a"}, "error", "no effect on uninstall"),
@@ -72,8 +74,8 @@ def test_a_variable_that_the_inventory_uses_is_the_operators_own():
     assert outcome("update", {"level": "DEBUG"}, {"orchestrator_environment": {"LOG": "{{ level }}"}})[0] == "accepted"
 
 
-def test_a_revision_takes_effect_with_an_update_in_the_settings_file():
-    assert outcome("stabilize", {"orchestrator_revision": "v2"}, {"orchestrator_update": True})[0] == "accepted"
+def test_a_revision_takes_effect_with_a_deployment_in_the_settings_file():
+    assert outcome("stabilize", {"orchestrator_revision": "v2"}, {"orchestrator_source": "git"})[0] == "accepted"
 
 
 def test_a_maintenance_may_name_the_node_to_which_the_run_is_limited():

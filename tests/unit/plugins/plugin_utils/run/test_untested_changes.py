@@ -17,8 +17,8 @@ TEXT = healthy.hosts_file(9)
 WORKER, VOTER = "nebius-6", "vultr-1"
 
 
-def plan(observed, **settings):
-    return healthy.judge(TEXT, list(observed), observed, given=healthy.given_with(**settings))
+def plan(observed, task="stabilize", **settings):
+    return healthy.judge(TEXT, list(observed), observed, given=healthy.given_with(**settings), settings={"task": task})
 
 
 def changes(run_plan):
@@ -54,7 +54,7 @@ def test_other_files_with_the_same_settings_are_a_plain_repair():
 def test_another_release_is_a_change_of_code():
     observed = healthy.cluster(TEXT)
     observed[WORKER]["observation"]["orchestrator"]["release"] = "older"
-    assert plan(observed, orchestrator_update=True)["nodes"][WORKER]["changes"] == ["code"]
+    assert plan(observed, task="update")["nodes"][WORKER]["changes"] == ["code"]
 
 
 @pytest.mark.parametrize(("failed_at", "is_repairable"), [("join", False), ("exit", False), ("guard", True)])
@@ -63,7 +63,7 @@ def test_a_change_that_has_failed_is_not_offered_as_a_repair(failed_at, is_repai
     for name in (WORKER, VOTER):
         observed[name]["observation"]["orchestrator"]["release"] = "older"
         observed[name]["observation"]["running"]["generation"] = "with the older release"
-    run_plan = plan(observed, orchestrator_update=True)
+    run_plan = plan(observed, task="update")
     wave = _waves.next_wave(acts.state(run_plan), 0.0)
     assert wave["nodes"] == [WORKER]
     outcomes = {WORKER: acts.failed(failed_at=failed_at), VOTER: NodeOutcome()}
@@ -80,7 +80,7 @@ def test_an_update_that_was_rolled_back_needs_no_command(failed_at, lasting, com
     observed = healthy.cluster(TEXT)
     observed[WORKER]["observation"]["orchestrator"]["release"] = "older"
     observed[WORKER]["observation"]["running"]["generation"] = "with the older release"
-    run_plan = plan(observed, orchestrator_update=True)
+    run_plan = plan(observed, task="update")
     state = acts.state(
         run_plan, {WORKER: acts.failed(failed_at=failed_at)}, _waves.next_wave(acts.state(run_plan), 0.0)
     )
