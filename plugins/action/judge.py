@@ -13,6 +13,7 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _regular_file, _text
+from ..plugin_utils._base._command import NO_COMMAND, required_step
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._base._task_results import ObserveResult
@@ -102,7 +103,8 @@ class ActionModule(_task_context.RunAction):
             if isinstance(exc, (_inputs.RunError, AnsibleActionFail)):
                 run_plan["is_invalid"] = True
             if isinstance(exc, _inputs.RunError) and exc.advice:
-                run_plan["required_step"] = [exc.advice]
+                # The same command would be refused again.
+                run_plan["required_step"] = required_step(exc.advice, NO_COMMAND)
             if state.only_restarts_macs:
                 run_plan["selected"] = []
             early = state.early_plan

@@ -178,5 +178,5 @@ def test_a_diagnosis_blames_a_commit_if_most_comparable_nodes_fail(crashing, is_
 def test_a_refusal_has_its_reason_and_no_state_of_the_cluster(operator):
     run = operator.type(f"{PLAY}stabilize.yml -e p2p_gone=lambda-3")
     assert run.screen[0] == "Nothing was changed." and "may still be running" in run.screen[1]
-    assert "again in 3 min" in run.screen[2] and run.screen[3].split() == run.line.split()
-    assert len(run.screen) == 5 and "quorum=3/3" in run.screen[-1] and run.screen[-1].endswith(" result=refused")
+    assert "again in 3 min" in run.screen[2] and run.report["next"]["command"] is None
+    assert len(run.screen) == 4 and "quorum=3/3" in run.screen[-1] and run.screen[-1].endswith(" result=refused")
