@@ -18,6 +18,22 @@
         tasks_from: preflight
         rolespec_validate: false
 
+- name: Reset the previous results
+  hosts: "{{ lookup('ringrift.p2p.run_hosts') }}"
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here unless the playbook has made a run before
+      tags: *repairs
+      ansible.builtin.meta: end_play
+      when: p2p_report_written is not defined
+    - name: Reset the results of that run
+      tags: *repairs
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: forget
+        rolespec_validate: false
+
 - name: Observe
   # This is the group p2p. A run on a Mac alone checks all of its nodes, whatever the limit.
   hosts: "{{ lookup('ringrift.p2p.run_hosts') }}"

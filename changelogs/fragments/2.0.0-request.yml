@@ -13,4 +13,4 @@ minor_changes:
 bugfixes:
   - After a task that has missed a node or was refused, ``next`` is about that obstacle, and no longer about another node's finding.
   - After a diagnosis, ``next`` no longer repeats a setting that the repair would refuse.
-  - A playbook that imports two of the collection's playbooks no longer mixes the results of their runs.
+  - A playbook that imports two tasks, such as ``update`` and ``restart``, no longer mixes the results of their runs.

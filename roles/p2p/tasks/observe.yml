@@ -2,10 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Forget an earlier run of the same playbook
-  ansible.builtin.include_tasks: forget.yml
-  when: p2p_report_written | default({}) | length > 0
-
 - name: Read the hosts file and validate the settings
   ringrift.p2p.begin:
   run_once: true
