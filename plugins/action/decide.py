@@ -22,6 +22,7 @@ from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 from ..plugin_utils._run.evaluate import _early_start, _pulled_commit
 from ..plugin_utils._run.execute import (
+    _cordon,
     _finalize,
     _fulfilment,
     _hosts_file_sharing,
@@ -54,6 +55,7 @@ class ActionModule(_task_context.RunAction):
             "pause": lambda: self._pause(state),
             "leases": lambda: self._leases(state, task_vars),
             "wave": lambda: _waves.next_wave(state, time.time(), self._task.check_mode),
+            "cordons": lambda: {"nodes": _cordon.ending(state)},
             "soak": lambda: _soak.before_wave(state, time.time()),
             "processes": lambda: _soak.at_end(state, time.time()),
             "revert": lambda: {"waves": _soak.reverting_waves(state)},

@@ -32,7 +32,6 @@ from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.evaluate import _rollback, _update_runs
 from ..plugin_utils._run.execute import (
-    _cordon,
     _finalize,
     _fulfilment,
     _later_runs,
@@ -56,7 +55,7 @@ class ActionModule(_task_context.ControllerAction):
         judgement, setup = state.plan, state.setup
         memory = TaskMemory(state, _task_context.hosts_file_path(self, task_vars), task_vars["groups"].get("p2p", ()))
         if state.awaited:
-            return {**_finished(*_after_wait(state, memory), judgement), "cordoned": _cordon.active(state)}
+            return _finished(*_after_wait(state, memory), judgement)
         report, audit = self._made(state, task_vars)
         other = state.only_diagnoses or state.rolls_back or state.recovers
         preview = self._task.check_mode and not other
@@ -83,7 +82,6 @@ class ActionModule(_task_context.ControllerAction):
         awaited = _long_wait.awaited_nodes(report) if "long_wait" in setup["settings"] else []
         if awaited:
             _task_context.display.display("\n".join(_screen.waiting_lines(report, setup["settings"]["long_wait"])))
-        result["cordoned"] = [name for name in _cordon.active(state) if name not in awaited]
         return {**result, "awaited": awaited, "failing": []} if awaited else result
 
     def _send_message(

@@ -37,6 +37,7 @@ options:
       - V(sharing) returns the hosts file that each node gets as the last step.
       - V(mac) returns the Mac that restarts after the nodes, and V(mac_confirmation) what the nodes then confirm.
       - V(mac_handover) returns the Mac that restarts for a change of leader, and V(mac_role) why the run stops there.
+      - V(cordons) returns the nodes that may claim work again.
       - V(models) returns the missing models that the run copies to the leader's machine.
       - V(purge) returns the nodes from which the collection has been uninstalled.
       - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
@@ -44,7 +45,7 @@ options:
     type: str
     choices:
       [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, mac, mac_confirmation,
-       mac_handover, mac_role, models, purge, paused, resumed]
+       mac_handover, mac_role, models, cordons, purge, paused, resumed]
     required: true
 """
 

@@ -2,6 +2,25 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Decide which cordons end
+  ringrift.p2p.decide:
+    what: cordons
+  run_once: true
+  ignore_errors: true  # a cordon ends by itself, and the leases must be released
+  register: __p2p_ending_cordons
+
+- name: Lift them
+  ringrift.p2p.orchestrator_cordon:
+    state: absent
+  loop: "{{ __p2p_ending_cordons.nodes | default([]) }}"
+  delegate_to: "{{ item }}"
+  become: true
+  run_once: true
+  changed_when: false
+  ignore_unreachable: true
+  ignore_errors: true  # a cordon ends by itself
+  register: __p2p_cordons_lifted
+
 - name: Release the leases of the voters
   ringrift.p2p.restart_lease:
     run_id: "{{ p2p_lease_taken.run_id }}"

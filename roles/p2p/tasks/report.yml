@@ -7,18 +7,6 @@
   run_once: true
   register: p2p_report_written
 
-- name: Lift the remaining cordons
-  ringrift.p2p.orchestrator_cordon:
-    state: absent
-  loop: "{{ p2p_report_written.cordoned }}"
-  delegate_to: "{{ item }}"
-  become: true
-  run_once: true
-  changed_when: false
-  ignore_unreachable: true
-  ignore_errors: true  # a cordon ends by itself
-  register: __p2p_cordons_lifted
-
 - name: Print the result, and fail if the run did not reach its goal
   ansible.builtin.assert:
     that: p2p_report_written.failing | length == 0

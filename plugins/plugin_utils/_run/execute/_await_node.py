@@ -40,11 +40,10 @@ def step(
             call(cordon.module, cordon.arguments, False)
 
     later = _report_files.reports_after(directory, first["run"]["id"])
-    if _long_wait.stop_reasons(first, later):
-        return {**wait, "finished": True, "is_stopped": True}
-    service, now = work["service"], time.time()
-    if now >= deadline:
-        return {**wait, "finished": True}
+    service, now, is_stopped = work["service"], time.time(), bool(_long_wait.stop_reasons(first, later))
+    if is_stopped or now >= deadline:
+        set_cordon("absent")
+        return {**wait, "finished": True, "is_stopped": is_stopped}
     if _cordon.is_due(wait.get("cordoned_at", 0.0), now):
         set_cordon("present")
         wait = {**wait, "cordoned_at": now}

@@ -23,3 +23,9 @@ def active(state: RunState) -> list[str]:
         return []
     restarts = {name: state.outcome(name).restart for name in state.plan["cordon"]}
     return [name for name, restart in restarts.items() if not restart or restart.get("left")]
+
+
+def ending(state: RunState) -> list[str]:
+    """Return the nodes whose cordon ends with the restarts. A long wait takes over those of the busy nodes."""
+    waits = "long_wait" in state.setup["settings"] and not state.stopped
+    return [name for name in active(state) if not (waits and state.outcome(name).restart)]
