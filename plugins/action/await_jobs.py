@@ -27,7 +27,7 @@ class ActionModule(ActionBase):
         directory = _report_files.directory_of(settings)
         first = _task_context.report_of(settings, state.setup["run"]["id"])
         deadline = _long_wait.deadline(first, settings["long_wait"])
-        work, call = state.plan["nodes"][name], module_caller(self, variables)
+        work, call = state.plan["nodes"].get(name), module_caller(self, variables)
 
         def show(status: str) -> None:
             # The console shows a line that begins like this as its progress.

@@ -73,6 +73,15 @@ def test_a_wait_updates_each_node_after_its_model_is_delivered_and_holds_no_leas
     assert 500 < waited["hetzner-4"] < 700 < 1700 < waited["lambda-3"] < 1900
 
 
+def test_a_wait_also_covers_a_voter_that_is_busy_when_its_turn_comes(operator):
+    commit = operator.push()
+    trainings = [operator.start_training(name, 900) for name in operator.workers]
+    with after(operator, 600, lambda: trainings.append(operator.start_training(operator.voters[-1], 3000))):
+        run = operator.type(f"{UPDATE} -e p2p_busy_wait=2h")
+    assert status(run) == "done" and operator.on(commit) == list(operator.nodes), operator.transcript()
+    assert len(trainings) == 3 and all(training.is_fetched for training in trainings)
+
+
 def test_a_wait_keeps_its_commit_while_main_moves(operator):
     commit = operator.push()
     operator.start_training(operator.workers[1], 900)

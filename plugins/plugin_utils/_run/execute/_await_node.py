@@ -23,7 +23,7 @@ from ._node_steps import ModuleCaller
 
 def step(
     name: str,
-    work: NodeWork,
+    work: NodeWork | None,
     call: ModuleCaller,
     directory: str,
     first: Report,
@@ -40,13 +40,32 @@ def step(
             call(cordon.module, cordon.arguments, False)
 
     later = _report_files.reports_after(directory, first["run"]["id"])
-    service, now, is_stopped = work["service"], time.time(), bool(_long_wait.stop_reasons(first, later))
+    now, is_stopped = time.time(), bool(_long_wait.stop_reasons(first, later))
     if is_stopped or now >= deadline:
         set_cordon("absent")
         return {**wait, "finished": True, "is_stopped": is_stopped}
+    reasons = {other: why["reason"] for other, why in _long_wait.progress(first, later)["remaining"].items()}
+    if reasons.get(name) != "jobs":
+        # The run of another node takes this one along.
+        return {**wait, "finished": reasons.get(name) != "held" or "jobs" not in reasons.values()}
     if _cordon.is_due(wait.get("cordoned_at", 0.0), now):
         set_cordon("present")
         wait = {**wait, "cordoned_at": now}
+    # Without a plan for the node, only its run can check for jobs.
+    result = _probe(work, call, first) if work else BusyResult(busy=False)
+    # A probe that has failed proves nothing, so the wait goes on.
+    if result.get("busy") is False and wait.get("retry_at", 0.0) <= time.time() < deadline:
+        show(f"{name} is free, and gets its run")
+        wait = _run_unless_taken(name, directory, first, {**wait, "free_at": wait.get("free_at") or now})
+        set_cordon("absent" if wait["finished"] else "present")
+        return wait
+    jobs = result.get("jobs")
+    status = _job_text.waiting_for(name, jobs) if jobs else f"waiting to check {name} again"
+    return {**wait, "status": status, "free_at": None, "finished": False}
+
+
+def _probe(work: NodeWork, call: ModuleCaller, first: Report) -> BusyResult:
+    service = work["service"]
     probe = _modules.orchestrator_busy(
         {
             "name": service["name"],
@@ -59,16 +78,7 @@ def step(
             "urgent": False,
         }
     )
-    result = t.cast(BusyResult, call(probe.module, probe.arguments, False))
-    # A probe that has failed proves nothing, so the wait goes on.
-    if result.get("busy") is False and wait.get("retry_at", 0.0) <= time.time() < deadline:
-        show(f"{name} is free, and gets its run")
-        wait = _run_unless_taken(name, directory, first, {**wait, "free_at": wait.get("free_at") or now})
-        set_cordon("absent" if wait["finished"] else "present")
-        return wait
-    jobs = result.get("jobs")
-    status = _job_text.waiting_for(name, jobs) if jobs else f"waiting to check {name} again"
-    return {**wait, "status": status, "free_at": None, "finished": False}
+    return t.cast(BusyResult, call(probe.module, probe.arguments, False))
 
 
 def _run_unless_taken(name: str, directory: str, first: Report, wait: NodeWait) -> NodeWait:

@@ -24,8 +24,12 @@ RETRY_SECONDS = 300.0
 
 
 def awaited_nodes(report: Report) -> list[str]:
-    """Return the nodes to wait for after a run. After a failure, nothing continues unattended."""
-    return _result.remaining(report, "jobs") if _result.status(report) == "unfinished" else []
+    """Return the nodes to wait for after a run. After a failure, nothing continues unattended.
+
+    A node that only waits for a busy one is included, because it may be busy itself when its turn comes.
+    """
+    waits = _result.status(report) == "unfinished" and _result.remaining(report, "jobs")
+    return _result.remaining(report, "jobs", "held") if waits else []
 
 
 def began(first: Report) -> float:
