@@ -94,8 +94,9 @@ def printed() -> list[str]:
     findings = [
         text for entry in _catalogue.CAUSES.values() for text in (entry.first, entry.remedy, entry.if_unresolved)
     ]
-    # The constants beside the catalogue's entries are only the beginnings of commands.
-    messages = [text for path, texts in MESSAGES.items() if path.name != "_entry.py" for text in texts]
+    # The modules that build commands only have their beginnings.
+    builders = ("_entry.py", "_request.py")
+    messages = [text for path, texts in MESSAGES.items() if path.name not in builders for text in texts]
     for text in [*findings, *ROLES, *messages]:
         found += [text] if re.match(rf"{COMMAND}\S", text) else commands(text)
     return list(dict.fromkeys([*found, *AGAIN]))
