@@ -584,3 +584,212 @@ releases:
         name: run_hosts
         namespace: null
     release_date: '2027-01-04'
+  2.0.0:
+    changes:
+      breaking_changes:
+      - A check can't read the status of an embedded orchestrator of release 1.0.0
+        that has a token. Stop all of them before the first run.
+      - A container loses ``/etc/ringrift/supervisorctl`` when a run next rewrites
+        its files. Use ``/etc/ringrift/on-start``.
+      - A member without an orchestrator counts as disconnected, and alerts. Only
+        maintenance takes a node out of the count.
+      - A name with look-alike letters or leading zeros, such as ``alpha-l`` or ``alpha-01``
+        for ``alpha-1``, is no longer corrected. The run names the place and suggests
+        the name. Type that name instead.
+      - A repair fails while a GPU node can't connect to the leader's port (``NO_WORK.leader_unreachable``).
+        Give the node a route to the leader, or put it into maintenance.
+      - A saved plan binds only which nodes are restarted, their commit, the edits
+        of the hosts file, and the kinds of result that may be lost. A run follows
+        it if it would do that or less. The plan no longer binds ``-l`` or settings,
+        so keep them on the command line.
+      - A support bundle masks addresses. To keep them, pass ``-e p2p_mask_addresses=false``.
+      - Each task has one spelling, which is its playbook. The settings ``orchestrator_update``,
+        ``p2p_force_restart``, ``p2p_protect`` and ``p2p_protect_by_restart`` skipped
+        the Mac, and are now refused. Run or import ``update``, ``restart`` or ``setup``
+        instead.
+      - Every playbook refuses a name after ``-e`` or ``-l`` that it does not know,
+        a variable that resembles a setting, and an invalid value of any setting.
+        Correct or remove the name that the error prints. Your own playbook keeps
+        its own variables.
+      - Findings - ``NO_WORK.model_missing`` is of high severity, and replaces ``NO_WORK.models_missing``.
+        Rename the latter in your mutes.
+      - In ``report.json``, ``run.request`` replaces the keys ``task``, ``protects``,
+        ``recovers``, ``rotates``, ``leader``, ``gone``, ``survivors``, ``options``
+        and ``tag_options`` of ``run``. Read them from there.
+      - In the modules' paths on a node, ``~`` is the home of the user who logs in,
+        also under ``become``. For root's home, write ``/root``. ``stale_locks`` fails
+        if the checkout does not exist.
+      - In the result of ``node_info``, ``results`` replaces ``failed`` and ``last_failed_age``
+        of each type of work. Count its entries that have an ``error``.
+      - Mac - ``stabilize`` on the Mac restarts its orchestrator last if a repair
+        needs that, and if the restart loads no other code. To prevent it, pass ``-l``
+        without the Mac.
+      - Settings - all playbooks default to ``p2p_busy=keep_trainings`` and ``p2p_busy_wait=360``,
+        and ``setup`` no longer stores these settings. Delete both lines from ``group_vars/p2p.yml``.
+        To keep waiting for self-play, set ``p2p_busy`` to ``wait``.
+      - The file ``plan.json`` has format 2, and a plan of an earlier release is refused.
+        Repeat the preview. If a program reads ``premises``, use its new keys ``restarts``,
+        ``commits``, ``edits`` and ``losses``.
+      - The hosts file is parsed exactly as RingRift parses it, so a tab outside quotes
+        and comments is refused with its line. Replace it by a space.
+      - The module ``orchestrator_processes`` is removed. Run ``stabilize``, which
+        stops duplicates after checking quorum and jobs.
+      - The reports folder becomes private, once, and ignores itself in git. If other
+        users read it, give them access again afterwards.
+      - The targets ``matrix-short``, ``chaos-short``, ``regressions``, ``sequences-mutants``
+        and ``power-cuts`` of ``make`` are removed. Use ``matrix SHORT=1``, ``chaos
+        SHORT=1``, ``mutation`` and ``unit``.
+      - The variables with a step's result, such as ``p2p_restarted``, ``p2p_failed``
+        and ``orchestrator_configured``, are no longer set. Read ``changes`` in ``report.json``.
+      - '``games_unchanged_since`` in the result of ``node_info``, and ``deliveries``,
+        ``false_load``, ``leaderless`` and ``process_errors`` in ``history.activity``
+        of ``report.json`` are removed. Stop reading them. They were always empty.'
+      - '``p2p_disk_limit_percent`` is always the used percentage, for space and inodes,
+        and its default is 70. If you have set it to 50 or less, write 100 minus that
+        value.'
+      - '``rollback`` and ``uninstall`` wait for the trainings and gauntlets of working
+        nodes. Pass ``-e p2p_busy=restart`` to give them up.'
+      - '``uninstall`` refuses a removal that would bring a second leader back. Delete
+        the line that it names, and run it again.'
+      bugfixes:
+      - A leader that has recovered from a crash loop is no longer reported as crashing.
+      - A plan lists the missing models that the run would copy, and no longer says
+        that there is nothing to do.
+      - A planned restart of a voter needs a quorum of other voters. A failover, the
+        repair of a broken voter, a change of voters, and a list of one or two voters
+        still only need two.
+      - A playbook that imports two tasks, such as ``update`` and ``restart``, no
+        longer mixes the results of their runs.
+      - A preview no longer predicts that the run stops because SSH fails to a voter
+        that still sends heartbeats.
+      - A run with an older hosts file no longer changes who leads, and ``next`` gives
+        the command that ends a split.
+      - A second use of a role in one playbook checks the nodes again.
+      - After a diagnosis, ``next`` no longer repeats a setting that the repair would
+        refuse.
+      - After a task that has missed a node or was refused, ``next`` is about that
+        obstacle, and no longer about another node's finding.
+      - Control characters in a node's paths and names are escaped in printed commands.
+      - Failover - if the new leader's jobs prevent its restart, ``next`` prints the
+        command that gives them up.
+      - Keeper - a node whose keeper has lost its files no longer counts as protected,
+        and ``setup`` repairs it.
+      - Long wait - a node whose orchestrator has stopped no longer counts as updated.
+      - Mac - a restart validates the agent's file, enables its label, and loads the
+        file again, so a correction takes effect. The scheduled check's label is enabled
+        too.
+      - Mac - an error of ``launchctl`` or an agent that does not parse is reported,
+        and no longer counts as a missing agent.
+      - Mac - no Ansible worker calls the resolver, which could crash it.
+      - Models - the remedy for a missing model no longer queues its copy for evaluation,
+        where RingRift rated another model in its name.
+      - Rollback - a node whose preview fails no longer stops the others, and the
+        next rollback tries it again. A rollback with ``-l`` no longer discards the
+        rest of an interrupted one.
+      - The ``next`` of a preview is no longer refused because self-play has started,
+        or because something else has changed that adds nothing to the run.
+      - The daily message no longer says to watch a fault that a run has fixed.
+      - The firewall no longer needs a public address for a member that dials over
+        Tailscale.
+      - The playbook ``protect.yml`` no longer says that it is done while nodes that
+        need a repair, or can't be reached, are unprotected.
+      - Time without a check no longer confirms a problem, adds to the length of an
+        outage, or counts against the worked GPU hours.
+      - Undo - the command after an update's ``undo`` no longer goes back two commits,
+        and no longer reverses a failover or a retirement between the update's runs.
+      - Update - the disk space is checked first, and a failed switch of the code
+        restores the previous commit. A failed update no longer claims changes that
+        it has discarded.
+      major_changes:
+      - Jobs - a run cordons the GPU nodes that it will restart, so that they claim
+        no new work. It no longer waits for a training that RingRift has abandoned
+        or pushed, if the keeper holds it.
+      - Models - ``stabilize`` copies the finished models that the leader lacks to
+        ``models/recovered_*`` on its machine.
+      minor_changes:
+      - A diagnosis suggests a voter for a failover before any other node.
+      - A leader that is not a voter is reported as ``LEADER_NOT_VOTER``, with an
+        odd list of voters that includes it.
+      - A restart of working nodes into an untried commit goes to one worker first,
+        also after a ``git pull`` on the nodes.
+      - A self-play job that has saved no games for six hours counts as hung, and
+        a node alerts once half of its self-play jobs hang.
+      - An alert quotes the last lines of a failed job, with the file and line of
+        its traceback. Its command searches the log for that entry.
+      - An update, a restart, a rollback or a removal that misses a node or is interrupted
+        is remembered. Later runs show it in the line ``task`` and in ``run.open_tasks``,
+        and ``next`` offers it after any severe finding, without ``p2p_busy=restart``.
+      - Findings - ``NO_WORK.training_abandoned`` reports that RingRift stops waiting
+        for trainings after 300 s, and ``NO_WORK.training_pushed`` that the leader
+        pushes trainings. ``NO_WORK.model_stranded`` lists their models.
+      - Findings - ``REVISION_SKEW.mac_updates_itself`` reports a Mac whose start
+        pulls new commits. ``REMOTE_HEALER`` reads the Mac's agent.
+      - Handing leadership to or from the Mac is one run on that Mac, with ``restart.yml
+        -l <mac> -e p2p_leader=<name>`` or ``stabilize.yml -e p2p_leader=<name>``.
+        The new leader restarts first, and the former one right after it.
+      - Long wait - the Mac's restart and the removal of the scheduled check follow
+        it, and it starts nothing after its deadline.
+      - Mac - an update names the other programs of the checkout that still run the
+        old code, such as ``master_loop.py``.
+      - The manual installs Ansible into ``.ansible-venv`` in the clone. An existing
+        ``~/ansible`` keeps working.
+      - The module ``node_info`` has the option ``leaders``.
+      - The verdict is ``partial`` while a GPU is idle although work waits, unless
+        a recent check has seen it working.
+      - Work alerts once half of it fails, by type, node and board, even if some of
+        it succeeds (``WORK_STUCK.fails_on_node``, ``WORK_STUCK.board_fails``, ``WORK_STUCK.no_data``).
+      - '``uninstall`` names each node that keeps the collection, including one that
+        is ``offline``.'
+      release_summary: Each task has one spelling, its playbook, and the defaults
+        protect trainings and leadership without further settings. The interfaces
+        that were kept for playbooks of earlier releases are removed. What any release
+        has stored still opens, and the upgrade restarts no node. Before you upgrade,
+        read ``docs/reference/upgrading.md``.
+      removed_features:
+      - All filters, and the lookups ``orchestrator_release`` and ``orchestrator_source``.
+        Import the collection's playbooks, or apply its roles.
+      - The options ``process_pattern`` of ``stale_locks``, ``placement`` of ``bootstrap_seeds``,
+        ``token_file`` of ``cluster_health``, and ``pythonpath`` of ``orchestrator_checkout``.
+        Delete them.
+      - The options ``report``, ``directory`` and ``audit`` of ``run_report``. Use
+        the stage ``report``.
+      - The setting ``orchestrator_provider``. Use the provider's variables, such
+        as ``lambda_user``.
+      - The stages ``diagnose`` and ``rollback`` of the role ``p2p``. Use the stage
+        ``judge`` and the playbook ``rollback``.
+      - The stages ``wanted``, ``install``, ``deploy`` and ``configure`` of the nodes'
+        roles, and calling them with ``p2p_observation`` set. Apply the role as a
+        whole. It restarts nodes unless ``orchestrator_restart`` is false.
+      - The states ``held`` and ``released`` of ``rival_managers``. Write ``paused``
+        and ``resumed``.
+      - '``disable_as``, and ``block`` without ``on_start``, in ``node_config``. Set
+        ``on_start``.'
+      security_fixes:
+      - No command in the manual empties ``~/ansible``, replaces the vault's password,
+        or puts the webhook's URL into the shell's history.
+      - Orchestrators that the controller reaches on a public address without a token
+        are reported as ``PORT_OPEN``.
+      - The public address of a retired machine is removed from all seed lists, because
+        its next tenant would get the cluster's token. A process that still dials
+        it is reported as ``SEED_RETIRED``, and ``next`` restarts it.
+      - The rule that ``PORT_CLOSED`` suggests opens the port to the members only.
+    fragments:
+    - 2.0.0-evidence.yml
+    - 2.0.0-one-leader.yml
+    - 2.0.0-plumbing.yml
+    - 2.0.0-removals.yml
+    - 2.0.0-request.yml
+    - 2.0.0-saved-plans.yml
+    - 2.0.0-trainings.yml
+    - 2.0.0-undo-and-mac.yml
+    modules:
+    - description: 'Step of the playbooks: copy missing models to the leader''s machine'
+      name: fetch_models
+      namespace: ''
+    - description: 'Step of the playbooks: read a model, or write its copy'
+      name: model_file
+      namespace: ''
+    - description: 'Step of the playbooks: keep a worker from claiming new work'
+      name: orchestrator_cordon
+      namespace: ''
+    release_date: '2027-01-05'
