@@ -11,7 +11,7 @@ import typing as t
 from .._node import procfs
 from .observed_node import ObservedNode
 
-# RingRift's self-play scripts are told with these options where to save their games.
+# These options name where RingRift's self-play scripts save their games.
 _FILE_OPTIONS, _FOLDER_OPTION = ("--log-jsonl", "--record-db", "--db", "--output-db", "--output"), "--output-dir"
 # A log grows without any game.
 _GAME_FILES = (".jsonl", ".jsonl.gz", ".db", ".db-wal", ".npz")

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find the runs that make up one update, so that its undo takes back that change and no other. Pure.
+"""Find the runs that make up one update, so that its undo reverts that change and no other. Pure.
 
 A rollback undoes a run and all later ones. So it can only include the update's earlier runs if nothing else has changed
-the cluster since. Otherwise, an update to the previous commit takes back the code, and keeps the rest.
+the cluster since. Otherwise, an update to the previous commit reverts the code, and keeps the rest.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from ..._report._types import PreviousCode
 
 
 class Undo(t.NamedTuple):
-    """How to take back the earlier runs of an update."""
+    """How to revert the earlier runs of an update."""
 
     # The oldest of its runs after which nothing else has happened. It is empty if there is none.
     first_run: str
