@@ -80,6 +80,8 @@ class ActionModule(_task_context.ControllerAction):
         _schedule_trial.record(result["ansible_stats"]["data"]["p2p_report"], outcomes)
         result = _finished(report, result, judgement)
         awaited = _long_wait.awaited_nodes(report) if "long_wait" in setup["settings"] else []
+        # A Mac is in no play, and has its turn after the wait.
+        awaited = [name for name in awaited if name in task_vars["groups"]["p2p"]]
         if awaited:
             _task_context.display.display("\n".join(_screen.waiting_lines(report, setup["settings"]["long_wait"])))
         return {**result, "awaited": awaited, "failing": []} if awaited else result
