@@ -107,7 +107,7 @@ def test_the_rest_of_an_interrupted_transfer_is_replaced(machines):
     assert machines.leaders_files() == {"recovered.pth": WEIGHTS}
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
+@pytest.mark.skipif(not os.path.exists("/proc/self"), reason="a node finds its trainings in /proc")
 def test_the_file_of_a_running_training_is_not_copied(machines):
     program = [sys.executable, "-c", "input()", "--save-path", f"models/{machines.model.name}"]
     with subprocess.Popen(program, cwd=machines.model.parents[1], stdin=subprocess.PIPE) as training:
