@@ -152,6 +152,10 @@ class Sequences(RuleBasedStateMachine):
             require(state not in seen, "next", f"it repeats {step.command}")
             seen.append(state)
             playbook, variables, limit = parse_command(step.command)
+            if limit == (MAC,) and not self.cluster.mac:
+                # This controller is another machine, so the step must send the operator to the Mac.
+                require(re.search(rf"un this on ({MAC}|it)", step.why), "next", f"it names no machine: {step.why}")
+                break
         else:
             require(False, "next", f"it does not end: {[command for command, *_state in seen]}")
         leaders = self.cluster.leaders()
