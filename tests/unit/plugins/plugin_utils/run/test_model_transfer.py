@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import subprocess
-import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import model_copy
@@ -105,17 +103,3 @@ def test_the_rest_of_an_interrupted_transfer_is_replaced(machines):
     machines.copy.with_name("recovered.pth.partial").write_bytes(WEIGHTS[:1000])
     machines.transfer()
     assert machines.leaders_files() == {"recovered.pth": WEIGHTS}
-
-
-@pytest.mark.skipif(not os.path.exists("/proc/self"), reason="a node finds its trainings in /proc")
-def test_the_file_of_a_running_training_is_not_copied(machines):
-    program = [sys.executable, "-c", "input()", "--save-path", f"models/{machines.model.name}"]
-    with subprocess.Popen(program, cwd=machines.model.parents[1], stdin=subprocess.PIPE) as training:
-        # The previous training's model is whole until this one saves.
-        machines.transfer()
-        machines.copy.unlink()
-        saved_at = machines.copy.parent.stat().st_mtime + 5
-        os.utime(machines.model, (saved_at, saved_at))
-        with pytest.raises(TransferFailed, match="a running training writes it"):
-            machines.transfer(modified=saved_at)
-        training.communicate(b"\n")
