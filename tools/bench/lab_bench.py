@@ -4,7 +4,8 @@
 """Time a repair, `status`, `diagnose`, an idle run and an update beside `ansible p2p -m ping`, on the lab over SSH. The
 repair and the update run once. The others take turns, and their medians count. The figures have no bound.
 
-Run it as root. Each checkout and each size gets a new lab, which is removed afterwards.
+Run it as root. Each checkout and each size gets a new lab, which is removed afterwards. If a run fails, the figures
+before it are printed, the other labs are still measured, and the exit status is 1.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -34,13 +36,19 @@ PING = ("adhoc", "p2p", "--module-name=ping")
 REPEATED = {"status": "status", "diagnose": "diagnose", "idle run": "stabilize"}
 
 
+class RunFailed(Exception):
+    """A command has failed, or has not had the expected result."""
+
+
 def lab(*words: str) -> None:
     """Run a command of the lab."""
-    subprocess.run([*LAB, *words], env={**os.environ, **LAB_ENVIRONMENT}, check=True, stdout=subprocess.DEVNULL)
+    environment = {**os.environ, **LAB_ENVIRONMENT}
+    if subprocess.run([*LAB, *words], env=environment, check=False, stdout=subprocess.DEVNULL).returncode:
+        raise RunFailed(f"lab.py {words[0]} has failed")
 
 
 def ansible(checkout: Path, *words: str, expected: str = "") -> float:
-    """Return how many seconds a program of Ansible takes. Exit if it fails, or does not print the expected text."""
+    """Return how many seconds a program of Ansible takes. It must succeed, and print the expected text."""
     began = time.monotonic()
     done = subprocess.run(
         [sys.executable, "-m", "ansible", *words, f"--inventory={INVENTORY}"],
@@ -53,14 +61,14 @@ def ansible(checkout: Path, *words: str, expected: str = "") -> float:
     )
     if done.returncode or expected not in done.stdout:
         output = (done.stdout + done.stderr)[-4000:]
-        sys.exit(
+        raise RunFailed(
             f"{' '.join(words)} should print {expected!r} and exit with 0. It exited with {done.returncode}:\n{output}"
         )
     return time.monotonic() - began
 
 
-def measure(checkout: Path, size: int, rounds: int) -> dict[str, list[float]]:
-    """Return the seconds that each case takes in a new lab."""
+def measure(checkout: Path, size: int, rounds: int) -> Iterator[tuple[str, float]]:
+    """Yield the case and the seconds of each run in a new lab."""
 
     def play(name: str, expected: str) -> float:
         # Nodes that fail to join are reported as starting at first, and no run should be timed while it waits for that.
@@ -70,18 +78,17 @@ def measure(checkout: Path, size: int, rounds: int) -> dict[str, list[float]]:
     lab("status", f"--wait={len({*SIZES[size]} - {*topology.OUTSIDE})}")
     # This opens the SSH connections, which all later runs reuse.
     ansible(checkout, *PING)
-    seconds = {"ping": [], "repair": [play("stabilize", f" connected={size}/{size} ")]}
+    yield "repair", play("stabilize", f" connected={size}/{size} ")
     for _round in range(rounds):
-        seconds["ping"].append(ansible(checkout, *PING))
+        yield "ping", ansible(checkout, *PING)
         for case, playbook in REPEATED.items():
-            seconds.setdefault(case, []).append(play(playbook, " changed=0 " if playbook == "stabilize" else ""))
+            yield case, play(playbook, " changed=0 " if playbook == "stabilize" else "")
     lab("publish")
-    seconds["update"] = [play("update", f" changed={size} ")]
-    return seconds
+    yield "update", play("update", f" changed={size} ")
 
 
-def main() -> None:
-    """Print one JSON line for each case."""
+def main() -> int:
+    """Print one JSON line for each case, and return the exit status."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--checkouts", nargs="+", type=Path, default=[ROOT], help="the collections to measure")
     parser.add_argument("--nodes", nargs="+", type=int, choices=SIZES, default=list(SIZES))
@@ -93,24 +100,27 @@ def main() -> None:
     if options.rounds < 1:
         parser.error("--rounds must be at least 1")
     lab("host")
+    status = 0
     for size in options.nodes:
-        for checkout in options.checkouts:
+        for checkout in map(Path.resolve, options.checkouts):
+            seconds: dict[str, list[float]] = {}
             try:
-                seconds = measure(checkout.resolve(), size, options.rounds)
+                for case, duration in measure(checkout, size, options.rounds):
+                    seconds.setdefault(case, []).append(duration)
+            except RunFailed as error:
+                print(f"{checkout.name} on {size} nodes: {error}", file=sys.stderr, flush=True)
+                status = 1
             finally:
                 lab("down")
             for case, times in seconds.items():
                 median = statistics.median(times)
-                figures = {
-                    "case": case,
-                    "nodes": size,
-                    "checkout": checkout.resolve().name,
-                    "seconds": round(median, 1),
-                }
+                figures = {"case": case, "nodes": size, "checkout": checkout.name, "seconds": round(median, 1)}
                 figures["spread"] = round(max(times) - min(times), 1)
-                figures["times_ping"] = round(median / statistics.median(seconds["ping"]), 1)
+                if "ping" in seconds:
+                    figures["times_ping"] = round(median / statistics.median(seconds["ping"]), 1)
                 print(json.dumps(figures), flush=True)
+    return status
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -107,10 +107,14 @@ def measure(name: str, path: Path, arguments: list[str]) -> Result:
     """Runs one benchmark; its output is shown as well."""
     print(f"== {name}", flush=True)
     argv = [sys.executable, str(path), *arguments]
-    done = subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT)
-    print(done.stdout, flush=True)
-    figures = objects(done.stdout)
-    return Result(name, done.returncode or int(not figures), figures)
+    output = ""
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True, cwd=ROOT) as process:
+        for line in process.stdout or ():
+            print(line, end="", flush=True)
+            output += line
+    print(flush=True)
+    figures = objects(output)
+    return Result(name, process.returncode or int(not figures), figures)
 
 
 def main() -> int:
