@@ -27,6 +27,8 @@ class AdvertisedValues(t.TypedDict):
     advertise_host: str | None
     # None means the orchestrator's own port.
     advertise_port: int | None
+    # The public address of the entry, if the node would advertise it but other nodes don't reach the node there.
+    wrong_address: str | None
     # The digest of the parts of the hosts file that matter to the node's process.
     hosts_digest: str
 
@@ -42,8 +44,10 @@ class NodePlan(_Classified, PeerLists, AdvertisedValues):
     # The current lists of a well-connected node. They are kept until its files are written for another reason.
     kept: PeerLists | None
     seeds_refused: str | None
-    # The advertised values from before the hosts file had the node's Tailscale address. A process that was started with
-    # them needs no restart.
+    # The advertised values from before the node's public address was found to be wrong, or right again. A process that
+    # was started with them needs no restart, and the same holds for the next two lists.
+    before_probes: list[AdvertisedValues]
+    # The advertised values from before the hosts file had the node's Tailscale address.
     before_overlay: list[AdvertisedValues]
     # The advertised values as earlier releases computed them, for each node that may have been the preferred leader
     # then.

@@ -274,7 +274,7 @@ class DesiredNode:
         """Whether the files on the node can be kept, because they have the desired effect and are unmodified."""
         return self._has_desired_effect() or any(
             dataclasses.replace(self, plan={**self.plan, **before}, rewrite=False)._has_desired_effect()
-            for before in (*self.plan["before_overlay"], *self.plan["before_failover"])
+            for before in (*self.plan["before_probes"], *self.plan["before_overlay"], *self.plan["before_failover"])
         )
 
     def _has_desired_effect(self) -> bool:

@@ -24,6 +24,8 @@ from ._types import NodeSettings, OriginalStartupSummary
 # These switch off the loops with which a leader restarts other nodes over SSH.
 HEALER_SWITCHES = ("RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED", "RINGRIFT_CLUSTER_HEALING_ENABLED")
 STATE_DIR_VARIABLE = "RINGRIFT_P2P_STATE_DIR"
+# It records a wrong public address for later runs that can't probe it, such as one with a limit.
+WRONG_ADDRESS_VARIABLE = "ORCHESTRATOR_WRONG_ADDRESS"
 # These variables are kept once they are set. Without them, a node would lose its state or become a second leader.
 PERSISTENT_VARIABLES = (
     "RINGRIFT_CONSENSUS_MODE",
@@ -87,6 +89,7 @@ def environment(
     }
     optional = {
         "RINGRIFT_PREFER_PUBLIC_IP": "1" if plan["prefer_public"] else None,
+        WRONG_ADDRESS_VARIABLE: plan["wrong_address"],
         "RINGRIFT_CONSENSUS_MODE": settings["consensus"],
         "RINGRIFT_RAFT_ENABLED": "false" if plan["without_raft"] else None,
         **dict.fromkeys(HEALER_SWITCHES, "0" if plan["coordinator"] and not settings["remote_healers"] else None),

@@ -24,6 +24,7 @@ from .._base._settings import PinnedSeed
 from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._types import Cluster
 from .._hosts_file._values import RELAY_KEYS
+from .._node_files._original_command import WRONG_ADDRESS_VARIABLE
 from .._observation import _facts, _presence
 from . import _leader_succession, _needed_voters, _reachability, _relays, _retired_seeds, _seeds, _tailscale_addresses
 from ._reachability import AddressStatus
@@ -352,6 +353,9 @@ class _Planner:
         assigned = self.relays.assignments.get(name, [])
         relay_peers = self.relays.addresses(name)
         voters, entry = self.cluster["voters"], host["entry"] | self.edits.get(name, {})
+        coordinators, wrong = self._coordinators_for(name), self._wrong_address(host)
+        # A working node keeps the address that it was started with, so a finding that comes and goes restarts nothing.
+        kept_wrong = self._recorded_wrong_address(name) if name in self.working else wrong
         return {
             "class": node_class,
             "peers": self._peers(name, host, relay_peers),
@@ -359,13 +363,14 @@ class _Planner:
             "relays": list(assigned),
             "force_relay": bool(assigned),
             "nat_blocked": name in self.reach.blocked or host["gateway_only"],
-            **self._advertised(host, entry, self._coordinators_for(name)),
+            **self._advertised(host, entry, coordinators, wrong),
             "coordinator": name == self.coordinator,
             "voters": voters if name in voters or name == self.coordinator else [],
             "kept": self.kept_lists.get(name),
             "seeds_refused": self.seeds[node_class].refused,
-            "before_overlay": self._before_tailscale(host, entry, self._coordinators_for(name)),
-            "before_failover": self._before_failover(host, entry),
+            "before_probes": [self._advertised(host, entry, coordinators, kept_wrong)] if kept_wrong != wrong else [],
+            "before_overlay": self._before_tailscale(host, entry, coordinators, kept_wrong),
+            "before_failover": self._before_failover(host, entry, kept_wrong),
             "without_raft": False,
             "steps_down": False,
         }
@@ -376,7 +381,18 @@ class _Planner:
             return self.cluster["coordinators"]
         return self.declared_coordinators
 
-    def _before_failover(self, host: Host, entry: t.Mapping[str, object]) -> list[AdvertisedValues]:
+    def _recorded_wrong_address(self, name: str) -> str | None:
+        observation = self.observations.get(name)
+        return observation["written"]["environment"].get(WRONG_ADDRESS_VARIABLE) if observation else None
+
+    def _wrong_address(self, host: Host) -> str | None:
+        """Return the node's public address if it is wrong. An earlier run's result holds until probes refute it."""
+        address, is_wrong = _reachability.public_address(host), self.reach.is_public_address_wrong(host["name"])
+        if is_wrong is None:
+            is_wrong = address == self._recorded_wrong_address(host["name"])
+        return address if is_wrong else None
+
+    def _before_failover(self, host: Host, entry: t.Mapping[str, object], wrong: str | None) -> list[AdvertisedValues]:
         """Return the values that earlier releases may have started a node with. They covered the preferred leader."""
         name, preferred = host["name"], self.cluster["preferred_leader"]
         has_managed_files = name in self.observations and self.observations[name]["written"]["generation"]
@@ -387,14 +403,20 @@ class _Planner:
             if leader != name:
                 coordinators = list(dict.fromkeys([leader, *self.declared_coordinators]))
                 variants += [
-                    self._advertised(host, entry, coordinators),
-                    *self._before_tailscale(host, entry, coordinators),
+                    self._advertised(host, entry, coordinators, wrong),
+                    *self._before_tailscale(host, entry, coordinators, wrong),
                 ]
         return variants
 
-    def _advertised(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> AdvertisedValues:
+    def _advertised(
+        self, host: Host, entry: t.Mapping[str, object], coordinators: list[str], wrong: str | None
+    ) -> AdvertisedValues:
+        """Return what a node advertises. Without a usable address, its orchestrator chooses one itself."""
         name, public, tailscale = host["name"], host["public_address"], host["tailscale_address"]
         prefer_public = tailscale is None or (public is not None and name not in self.relays.assignments)
+        if wrong and public and prefer_public:
+            without_public: Host = {**host, "public_address": None, "public_port": host["port"]}
+            return {**self._advertised(without_public, entry, coordinators, None), "wrong_address": wrong}
         # The port that other nodes dial comes from the hosts file, or else from the provider's port mapping.
         mapped = self.observations[name]["mapped_port"]["port"] if name in self.observations else None
         ports = [port for port in (host["public_port"], mapped) if port and port != host["port"]]
@@ -402,11 +424,12 @@ class _Planner:
             "prefer_public": prefer_public,
             "advertise_host": public if prefer_public else tailscale,
             "advertise_port": ports[0] if ports and prefer_public else None,
+            "wrong_address": None,
             "hosts_digest": self._hosts_digest(entry, coordinators),
         }
 
     def _before_tailscale(
-        self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]
+        self, host: Host, entry: t.Mapping[str, object], coordinators: list[str], wrong: str | None
     ) -> list[AdvertisedValues]:
         """Return the values with which a node was started before the hosts file had its Tailscale address."""
         if _tailscale_addresses.ADDRESS_KEY not in entry:
@@ -419,7 +442,7 @@ class _Planner:
         )
         return [
             self._advertised(
-                previous_host, {key: value for key, value in entry.items() if key not in keys}, coordinators
+                previous_host, {key: value for key, value in entry.items() if key not in keys}, coordinators, wrong
             )
             for keys in added_keys
         ]

@@ -166,6 +166,21 @@ class Reachability:
             return AddressStatus.UNREACHED
         return AddressStatus.AWAY if owner in self.unresponsive else AddressStatus.UNKNOWN
 
+    def is_public_address_wrong(self, name: str) -> bool | None:
+        """Return whether a node's public address leads somewhere else than to it. None if that is unknown."""
+        host, observation = self.hosts[name], self._observations.get(name)
+        address = public_address(host)
+        if not (address and observation):
+            return None
+        results = [result for class_name in NODE_CLASSES for result in self.results(address, class_name).values()]
+        if responders := {result["node_id"] for result in results if result["health"]} - {None}:
+            # Its orchestrator may run under another name.
+            return responders.isdisjoint((name, observation["health"]["node_id"] if observation["health"] else name))
+        is_dead = any(self.verdict(address, class_name, name) == AddressStatus.UNREACHED for class_name in NODE_CLASSES)
+        # All attempts also fail if the node is cut off or behind NAT.
+        is_unexplained = name in self._working or has_outdated_address(host, observation)
+        return True if is_dead and is_unexplained and name not in self.blocked else None
+
     def _works_at(self, name: str | None, address: str) -> bool:
         """Return whether a node works and the address still belongs to it."""
         if name not in self._working or name not in self.hosts:
