@@ -9,6 +9,8 @@
 provisioner:
   env:
     LAB_FIELD_KIND: "1"
+    # Later versions ignore the coordinator variable in .env.local, so no run would disable it.
+    LAB_FIELD_DATE: "2026-01-20"
     LAB_FIELD_COORDINATORS: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb
     LAB_NODES: >-
       hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb hetzner-cpu3 vultr-a100-40gb lambda-gh200-5 lambda-gh200-9

@@ -22,8 +22,6 @@ OVERLAY_NETWORK = PREFIX + "overlay"
 ORIGIN = PREFIX + "origin"
 # Two cores start two nodes at a time; a few more keep them busy while the daemon waits for the disk.
 WORKERS = 2 * (os.cpu_count() or 2)
-# The niceness of work that must not delay the voters.
-LOW_PRIORITY = 10
 
 
 class LabError(Exception):

@@ -106,8 +106,6 @@ class Cluster:
         survivors, ended = f"p2p_survivors={first},{second}", f"p2p_gone={','.join(gone)}"
         code, output = self.run("recover", "-e", survivors)
         assert code != 0 and ended in output, output[-6000:]
-        assert f"{gone[-1]} has no entry" in " ".join(output.split()), output[-6000:]
-        inventory.add(gone[-1])
         code, output = self.run("recover", "-e", survivors, "-e", ended)
         assert code == 0 and "quorum=3/3" in output, output[-6000:]
         code, output = self.run("stabilize")

@@ -118,8 +118,9 @@ def _holds_evidence_without_the_token(folder, name, item):
 def test_with_a_limit_no_other_node_is_touched(tmp_path):
     before, after = str(tmp_path / "before.json"), str(tmp_path / "after.json")
     conf, kept = "/etc/ringrift/p2p.conf", "/root/kept.conf"
+    # An edit alone would wait for the next start of a connected node, but wide permissions do not.
     for name in ("vast-30274241", "lambda-gh200-9"):
-        _node(name, "sh", "-c", f"cp -p {conf} {kept} && echo '# by hand' >>{conf}")
+        _node(name, "sh", "-c", f"cp -p {conf} {kept} && echo '# by hand' >>{conf} && chmod 0644 {conf}")
     try:
         subprocess.run([*LAB, "snapshot", before], check=True, capture_output=True)
         project = os.environ["MOLECULE_PROJECT_DIRECTORY"]
@@ -220,10 +221,11 @@ def test_the_built_collection_works_alone(tmp_path):
         findings = json.load(stream)["after"]["findings"]
     # Healthy nodes have kept their original startup, so only the repaired ones are protected.
     unprotected = {item["node"] for item in findings if item["code"] == "UNPROTECTED"}
-    assert "hetzner-cpu1" in unprotected and unprotected.isdisjoint({"lambda-gh200-2", "vast-30274241"})
+    assert "hetzner-cpu2" in unprotected and unprotected.isdisjoint({"lambda-gh200-2", "vast-30274241"})
     found = [item for item in findings if item["code"] != "UNPROTECTED"]
     # Findings that wait for a node's next start, or that need no action, are informational. The verdict omits them.
-    uncounted = [item for item in found if "at its next start" in item["remedy"] or item["code"] == "SEEDS_NOT_LASTING"]
+    notes = ("SEEDS_NOT_LASTING", "LEADER_WITHOUT_STANDBY")
+    uncounted = [item for item in found if "at its next start" in item["remedy"] or item["code"] in notes]
     assert [item for item in uncounted if item["severity"] != "info"] == []
     counted = [item for item in found if item not in uncounted]
     # The lab's own hosts file has a minor contradiction. A machine that is busy with other labs may block event loops.

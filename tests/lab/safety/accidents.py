@@ -48,7 +48,6 @@ def crash_five_times(node: Node) -> None:
 
 
 def _start_bare(node: Node) -> None:
-    # The check for zombies needs lsof, which the lab's image lacks.
     command = f"venv/bin/python scripts/p2p_orchestrator.py --node-id {node.name} --no-zombie-check"
     node.run(f"sleep 2; setsid nohup {command} >>logs/bare.log 2>&1 </dev/null &")
 
