@@ -95,7 +95,7 @@ AREAS = {
     ),
     "restart": Area(
         (f"{CONTROLLER}/_run/execute/_restart_node.py",),
-        (f"{CONTROLLER}/run/test_restart_node.py", f"{CONTROLLER}/run/test_restart_options.py"),
+        tuple(f"{CONTROLLER}/run/test_restart_{part}.py" for part in ("node", "options", "waits")),
     ),
 }
 

@@ -13,6 +13,7 @@ from ansible_collections.ringrift.p2p.tests.support import acts, partial
 
 WAVE = {"nodes": ["a"], "busy_wait": 0.0, "join_timeout": {"a": 60.0}, "leader_required": True, "foreseen": []}
 BACK = {"generation": "old", "expected": "older", "run": "r1", "state": "restarted", "as_before": False}
+HOSTS_FILE = {"path": "/hosts.yaml", "content": None, "preferred_leader": "a"}
 PROCESS = {"pid": 7, "start_ticks": 70}
 SERVICE_FILES = {"/etc/systemd/system/ringrift-p2p.service": "[Service]"}
 
@@ -71,3 +72,36 @@ def test_the_soak_counts_from_the_start_of_the_new_process(monkeypatch, joined_a
 
 def test_check_mode_has_no_process_to_soak():
     assert not acts.Node({"orchestrator_service started": {"process": PROCESS}}, check=True).restart().process
+
+
+def options_of(name, **plan):
+    state = acts.state(partial.judgement({"nodes": {name: acts.WORK}, **plan}))
+    return _restart_node.service_options(state, name, {**WAVE, "nodes": [name], "join_timeout": {name: 60.0}})
+
+
+@pytest.mark.parametrize(
+    ("name", "change", "fallback"), [("a", "takes_over", HOSTS_FILE), ("b", "steps_down", None), ("c", None, None)]
+)
+def test_the_gate_learns_the_part_of_each_node_in_a_handover(name, change, fallback):
+    given = options_of(name, successor="a", handover={"former": ["b"], "hosts_file": HOSTS_FILE})
+    assert (given["leader_change"], given["fallback_hosts_file"]) == (change, fallback)
+
+
+def test_without_a_handover_the_successor_takes_nothing_over():
+    assert options_of("a", successor="a")["leader_change"] is None
+
+
+@pytest.mark.parametrize(("voters", "queried"), [(["b"], ["b", "c"]), (["a", "b"], ["b", "c", "witness"])])
+def test_the_gate_does_not_query_the_witnesses_of_an_only_voter(voters, queried):
+    endpoints = {name: [f"{name}:8770"] for name in ("a", "b", "c", "witness")}
+    assert list(options_of("a", voters=voters, former_voters=["c"], endpoints=endpoints)["endpoints"]) == queried
+
+
+@pytest.mark.parametrize(("name", "needed"), [("a", None), ("b", 1)])
+def test_a_planned_restart_of_a_voter_needs_a_quorum(name, needed):
+    assert options_of(name, planned_voters=["a"], voters_needed=1)["voters_needed"] == needed
+
+
+def test_the_jobs_that_a_restart_has_killed_are_kept_for_the_report():
+    lost = [{"kind": "training", "seconds": 60.0, "harm": "killed"}]
+    assert acts.Node({"orchestrator_service started": {"lost_jobs": lost}}).restart().lost_jobs == lost
