@@ -13,3 +13,4 @@ breaking_changes:
     ``run_step`` and ``node_step``. Run the playbooks instead.
 bugfixes:
   - In your own playbook, ``diagnose`` no longer reads the results of an earlier run.
+  - In your own playbook, a role no longer prints an ignored error about a missing attribute ``asked``.

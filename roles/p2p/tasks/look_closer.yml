@@ -65,7 +65,8 @@
     others: "{{ p2p_unheard.watch.others }}"
     read_queue: "{{ p2p_unheard.watch.read_queue }}"
     probes: [view]
-  delegate_to: "{{ p2p_unheard.watch.asked }}"
+  # Ansible evaluates this before the condition.
+  delegate_to: "{{ p2p_unheard.watch.asked | default(inventory_hostname) }}"
   run_once: true
   become: true
   ignore_unreachable: true
