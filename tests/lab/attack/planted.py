@@ -26,7 +26,7 @@ ROOT = Path(__file__).resolve().parents[3]
 # Names under which the operator gives secrets to the orchestrator, known as such or not.
 OPERATORS = """
     WANDB_API_KEY HF_TOKEN AWS_SECRET_ACCESS_KEY DATABASE_URL RINGRIFT_LICENSE RINGRIFT_MOTTO SMTP_PASS GITHUB_PAT
-    SENTRY_DSN RINGRIFT_WEBHOOK S3_SALT PLAIN
+    SENTRY_DSN RINGRIFT_WEBHOOK S3_SALT REDIS_PASSWORD PLAIN
 """.split()
 # Names under which they lie on the node.
 NODES = """
@@ -89,7 +89,6 @@ def plant(folder: Path, chance: random.Random) -> tuple[dict[str, str], dict[str
     variables = {f"RINGRIFT_{name}": planted_at("process " + name) for name in NODES}
     settings: dict[str, object] = {
         "orchestrator_cluster_token": planted_at("orchestrator_cluster_token"),
-        "orchestrator_election_password": planted_at("orchestrator_election_password"),
         "orchestrator_environment": {name: planted_at("orchestrator_environment " + name) for name in OPERATORS},
     }
     return planted, settings, variables
