@@ -26,12 +26,6 @@
     - name: Have every node get its seeds
       ansible.builtin.import_tasks: ../shared/tasks/change_setting.yml
 
-    # With the collection's startup files, it would advertise the wrong address, which no peer can dial.
-    - name: Let that machine keep its original startup
-      ansible.builtin.lineinfile:
-        path: "{{ p2p_hosts_file | dirname }}/host_vars/hetzner-cpu3.yml"
-        line: "orchestrator_environment: {}"
-
     - name: Wait until those are connected that can be dialled
       ansible.builtin.command:
         argv: "{{ lab + ['status', '--wait', '4'] }}"

@@ -28,8 +28,6 @@ NODES = os.environ["LAB_NODES"].split()
 OUTSIDE = "vast-30274241"
 OVERLAY = sorted(set(NODES) - {OUTSIDE})
 DRIFTED = "hetzner-cpu3"
-# The run has written the startup files of these.
-CONFIGURED = sorted(set(NODES) - {DRIFTED})
 DEAD_IN_FILE, DEAD_PIN = f"{topology.LAB_PUBLIC}250:{topology.PORT}", f"{topology.LAB_PUBLIC}251:{topology.PORT}"
 REPORTS = inventory.REPORTS
 SEED_VARIABLES = (
@@ -89,7 +87,7 @@ def test_dead_seed_is_reported_with_who_tried_it(address, asked):
     )
 
 
-@pytest.mark.parametrize("name", CONFIGURED)
+@pytest.mark.parametrize("name", NODES)
 def test_dead_seed_is_in_effect_nowhere(name):
     known = topology.nodes(topology.load())[name]
     source = containers.execute(name, "cat", f"{known.path}/{origin.SEED_LIST}")
@@ -99,9 +97,14 @@ def test_dead_seed_is_in_effect_nowhere(name):
         assert not [line for line in _running(name, "environ") if dead in line]
 
 
+def test_the_machine_with_a_wrong_public_address_advertises_its_tailscale_address():
+    words = _running(DRIFTED, "cmdline")
+    assert dict(zip(words, words[1:]))["--advertise-host"] == topology.nodes(topology.load())[DRIFTED].overlay
+
+
 def test_seeds_of_the_overlay_come_from_three_providers_and_none_is_the_node_itself():
     owners = _owners()
-    for name in set(CONFIGURED) - {OUTSIDE}:
+    for name in OVERLAY:
         seeds = [owners[address] for address in _peers(name)]
         assert name not in {node.name for node in seeds}
         assert len({node.provider for node in seeds}) >= (2 if name in ("nebius-backbone-1", "vultr-a100-20gb") else 3)
