@@ -32,6 +32,8 @@ HEALTHY = "nebius-h100-1"
 # Its orchestrator is down, a training goes on there.
 DOWN_WITH_A_JOB = "lambda-gh200-5"
 NEW = "lambda-gh200-10"
+# The first run gives it public seeds.
+SEEDED = "vast-30274241"
 GONE = {"hetzner-cpu2", "nebius-h100-3"}
 WORKING = {*NODES} - {NEVER_STARTS}
 FAULTS = {
@@ -40,7 +42,7 @@ FAULTS = {
     ("SERVICE_DOWN", NEVER_STARTS),
     ("SERVICE_DOWN", DOWN_WITH_A_JOB),
     ("NOT_CONNECTED", "lambda-gh200-9"),
-    ("SEEDS_OVERLAY_ONLY", "vast-30274241"),
+    ("SEEDS_OVERLAY_ONLY", SEEDED),
 }
 # Whatever starts, restarts or names an orchestrator.
 MECHANISMS = re.compile(
@@ -99,6 +101,12 @@ def before():
     }
 
 
+@pytest.fixture(scope="module")
+def history(before):
+    """The startup files before each run that has changed them, oldest first."""
+    return [before["mechanisms"]]
+
+
 @pytest.fixture
 def steady_second_leader():
     """Keep Raft's leader visible. Otherwise it comes and goes, and a check may fall into a gap."""
@@ -154,28 +162,36 @@ def test_a_new_machine_is_installed_and_no_other_node_restarts():
     assert {name: orchestrator(name) for name in WORKING} == running
 
 
-def test_two_voters_that_are_gone_for_good_are_replaced_as_the_run_says():
+def test_two_voters_that_are_gone_for_good_are_replaced_as_the_run_says(history):
     containers.remove(GONE)
-    done = run("ansible-playbook playbooks/stabilize.yml")
-    for _step in range(4):
-        if not done.next:
+    command = "ansible-playbook playbooks/stabilize.yml"
+    for _step in range(5):
+        earlier = mechanisms(WORKING - GONE)
+        done = run(command)
+        if mechanisms(WORKING - GONE) != earlier:
+            history.append(earlier)
+        if not (command := done.next):
             break
-        done = run(done.next)
     assert_whole(done, (WORKING | {NEW}) - GONE)
     quorum = done.report["after"]["quorum"]
     assert quorum["alive"] == quorum["voters"], done.said[-8000:]
 
 
-def test_one_node_and_then_all_are_taken_back(before):
-    different = sorted(WORKING - GONE)
-    # Each run goes one generation back; who counted by the new voters has two.
-    for names in (["vast-30274241"], different, different):
-        done = run(f"ansible-playbook playbooks/rollback.yml -l {','.join(names)}")
-        assert done.status == 0, done.said[-8000:]
-        now = mechanisms(different)
-        different[:] = [name for name in different if now[name] != before["mechanisms"][name]]
-        assert "vast-30274241" not in different
-        if not different:
-            break
-    assert not different
+def roll_back(names):
+    done = run(f"ansible-playbook playbooks/rollback.yml -l {','.join(names)}")
+    assert done.status == 0, done.said[-8000:]
+    return mechanisms(WORKING - GONE)
+
+
+def test_one_node_and_then_all_are_taken_back(before, history):
+    """Each rollback undoes one run. The lost voters were seeds, so their replacement has also changed workers."""
+    now = mechanisms(WORKING - GONE)
+    previous = next(state[SEEDED] for state in reversed(history) if state[SEEDED] != now[SEEDED])
+    expected = {**now, SEEDED: previous}
+    now = roll_back([SEEDED])
+    assert now == expected
+    for _state in history:
+        if different := [name for name in now if now[name] != before["mechanisms"][name]]:
+            now = roll_back(different)
+    assert now == {name: before["mechanisms"][name] for name in now}
     assert processes(HEALTHY, "ringrift-training_jobs") == before["training"]
