@@ -11,7 +11,8 @@ import json
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Protection
-from ansible_collections.ringrift.p2p.tests.support import healthy
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.tests.support import checkout_updates, healthy
 from ansible_collections.ringrift.p2p.tests.support import untouched_cluster as original_startup
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
@@ -44,7 +45,9 @@ def nodes(tmp_path):
     nodes = fake_nodes.Nodes(tmp_path, 7)
     for number in (WORKING, FAILING):
         with edited_observation(nodes, number) as observation:
-            observation["files"]["/etc/ringrift/start"]["sha256"] = "0" * 64
+            # Other differences can wait while a node is connected.
+            observation["written"]["files"][_paths.KEEPER] = observation["files"][_paths.KEEPER]["sha256"]
+            observation["files"][_paths.KEEPER]["sha256"] = "0" * 64
     nodes.says("restart_lease", {"held": True, "run_id": "r"})
     nodes.says("orchestrator_service", {"changed": True, "joined_after": 1.0, "done": ["restarted it"]})
     for module in MODULES:
@@ -64,9 +67,17 @@ def play(nodes, playbook, *words):
     return report
 
 
-@pytest.mark.parametrize("line", ["stabilize", "setup", "update", f"restart -l {WORKING_NAME},{FAILING_NAME}"])
+@pytest.mark.parametrize("line", ["stabilize", "setup", f"restart -l {WORKING_NAME},{FAILING_NAME}"])
 def test_a_change_reports_the_node_and_its_reason(nodes, line):
     play(nodes, *line.split())
+
+
+def test_an_update_reports_the_node_and_its_reason(nodes):
+    for number in range(7):
+        with edited_observation(nodes, number) as observation:
+            observation["orchestrator"].update(revision=checkout_updates.OLD, running_revision=checkout_updates.OLD)
+            checkout_updates.offered({"node": {"observation": observation}})
+    play(nodes, "update")
 
 
 def test_a_protection_reports_the_node_and_its_reason(nodes):
