@@ -194,14 +194,7 @@ def calls(home: Path, ground: Path, revision: str) -> list[tuple[str, dict[str, 
         ("node_config", {"state": "absent", "state_dir": str(ground / "state")}),
         (
             "orchestrator_release",
-            {
-                "root": str(home),
-                "release": RELEASE,
-                "launcher": False,
-                "owner": "root",
-                "switch": True,
-                **bundle(ground),
-            },
+            {"root": str(home), "release": RELEASE, "owner": "root", "switch": True, **bundle(ground)},
         ),
         ("bootstrap_seeds", {"path": str(home / "scripts" / "p2p_orchestrator.py"), "seeds": ["203.0.113.1:{number}"]}),
         (
@@ -333,7 +326,9 @@ def main() -> int:
         os.execvp(words[0], words)
     found = rounds(options.rounds)
     print(json.dumps(found))
-    return int(bool(found["changed"] or found["told"] or found["broken"]) or not found["swaps"])
+    # A module that never does its work, for example because it refuses an option, proves nothing.
+    is_proof = found["swaps"] and all(found["done"].values())
+    return int(bool(found["changed"] or found["told"] or found["broken"]) or not is_proof)
 
 
 if __name__ == "__main__":
