@@ -251,3 +251,8 @@ def describe_value(node: YamlNode) -> str:
         return f"the boolean {format_value(node.data)}"
     text = repr(node.text) if isinstance(node.data, str) else node.text
     return text if len(text) < 60 else text[:57] + "..."
+
+
+def is_retired(status: str | None) -> bool:
+    """Return whether a status means that the machine has left the cluster for good."""
+    return (status or "").lower() in ("retired", "terminated", "destroyed", "archived", *GONE_STATUS)

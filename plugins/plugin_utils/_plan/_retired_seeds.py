@@ -14,10 +14,8 @@ from ...module_utils._node.address import is_ip_address, is_public
 from ...module_utils._observation.schema import Observation
 from ...module_utils._starts import invocation
 from .._base._host import Host
-from .._hosts_file._values import GONE_STATUS
+from .._hosts_file import _values
 from . import _reachability
-
-RETIRED_STATUS = ("retired", "terminated", "destroyed", "archived", *GONE_STATUS)
 
 
 def _host_of(address: str) -> str:
@@ -35,8 +33,8 @@ class RetiredSeeds:
 
     def __init__(self, hosts: t.Mapping[str, Host], observations: t.Mapping[str, Observation]) -> None:
         """Collect the addresses. `observations` are those of members."""
-        retired = [host for host in hosts.values() if not host["belongs"] and host["status"] in RETIRED_STATUS]
-        kept = [host for host in hosts.values() if host["belongs"] or host["status"] not in RETIRED_STATUS]
+        retired = [host for host in hosts.values() if not host["belongs"] and _values.is_retired(host["status"])]
+        kept = [host for host in hosts.values() if host["belongs"] or not _values.is_retired(host["status"])]
         in_use = {address for host in kept for address in _reachability.addresses(host)}
         self._retired = set(filter(None, map(_reachability.public_address, retired))) - in_use
         # A machine may have more addresses than its entry.

@@ -17,9 +17,6 @@ from ..._plan import _raft
 from ..._report._run_types import RunPlan
 from . import _evaluation, _leader_rollback
 
-# With one of these statuses, a machine no longer exists.
-_GONE = ("retired", "terminated", "destroyed", *_values.GONE_STATUS)
-
 
 def without_second_leaders(
     run_plan: RunPlan, previews: t.Mapping[str, ConfigResult], observations: Observations
@@ -43,7 +40,7 @@ def not_contacted(cluster: Cluster, scope: t.Container[str]) -> dict[str, str]:
     """Return the machines that may have the collection and that the run does not contact, each with the reason."""
     reasons = {}
     for name, host in cluster["hosts"].items():
-        is_gone = (host["status"] or "").lower() in _GONE
+        is_gone = _values.is_retired(host["status"])
         if name not in scope and host["provider"] not in _providers.UNMANAGED and not is_gone:
             reasons[name] = host["excluded_reason"] or "the limit excludes it"
     return reasons

@@ -43,6 +43,14 @@ def test_only_members_are_planned_for():
     assert "nebius-h100-1" not in planned["nodes"]
 
 
+@pytest.mark.parametrize(("status", "is_retired"), [("terminated", True), ("Terminated", True), ("offline", False)])
+def test_the_address_of_a_retired_machine_is_found_however_its_status_is_capitalized(status, is_retired):
+    cluster = plan_clusters.lab()
+    cluster["hosts"]["nebius-h100-1"].update(belongs=False, status=status)
+    seen = partial.observation({"running": {"argv": ["--peers", "203.0.113.50:8770"]}})
+    assert ("retired_seeds" in _plan.plan(cluster, {"hetzner-cpu1": seen}, {})) is is_retired
+
+
 def test_a_seed_never_dials_itself_and_has_as_many_peers():
     planned = _plan.plan(plan_clusters.lab(), {}, PINNED)
     peers = planned["nodes"]["hetzner-cpu1"]["peers"]
