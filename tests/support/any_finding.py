@@ -8,7 +8,11 @@ from __future__ import annotations
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue, _findings
 
 
+def causes_of(code):
+    return [cause for cause in _catalogue.CAUSES if _catalogue.code_of(cause) == code]
+
+
 def any_finding(name, node=None, evidence=(), **keys):
     """Return a finding of a cause, or of a code's first cause, with some keys replaced."""
-    cause = name if name in _catalogue.CAUSES else _catalogue.causes_of(name)[0]
+    cause = name if name in _catalogue.CAUSES else causes_of(name)[0]
     return {**_findings.make(cause, node, evidence), **keys}

@@ -67,11 +67,6 @@ def code_of(cause: Cause) -> Code:
     return t.cast(Code, cause.partition(".")[0])
 
 
-def causes_of(code: Code) -> list[Cause]:
-    """Return the causes with this code. The first is the most common one."""
-    return [cause for cause in CAUSES if code_of(cause) == code]
-
-
 def prevents_joining(cause: Cause) -> bool:
     """Return whether a cause keeps a disconnected node so, however often it is restarted."""
     return CAUSES[cause].prevents_joining

@@ -19,7 +19,8 @@ from ..._base._settings import OptionSpecs, RawVariables
 from ..._findings import _catalogue
 from . import _limit
 
-READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "status")
+# These only warn about a setting without effect. `plan` refuses it, as the run that follows the plan would.
+_WARNING_PLAYBOOKS = ("bundle", "diagnose", "status")
 # The inventory sets these, and -e may override them.
 _INVENTORY_VARIABLES = ("p2p_hosts_file", "p2p_path", "p2p_port")
 _REPAIRS = ("stabilize", "plan", "diagnose", "setup", "update", "restart")
@@ -73,7 +74,7 @@ def problems(
     if others:
         return errors, []
     messages = list(unread(playbook, typed, variables).values())
-    return (errors, messages) if playbook in READ_ONLY_PLAYBOOKS else (errors + messages, [])
+    return (errors, messages) if playbook in _WARNING_PLAYBOOKS else (errors + messages, [])
 
 
 def unread(playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]) -> dict[str, str]:

@@ -17,6 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._rules import RULES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _advice, _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CATALOGUE, CAUSES
+from ansible_collections.ringrift.p2p.tests.support.any_finding import causes_of
 
 PLUGIN_UTILS = Path(_diagnosis.__file__).parents[1]
 SOURCE = "".join(path.read_text() for path in PLUGIN_UTILS.rglob("*.py") if path.parent.name != "_findings")
@@ -30,7 +31,7 @@ def test_the_types_list_every_code_and_cause():
 
 @pytest.mark.parametrize("code", CATALOGUE)
 def test_a_mute_of_one_cause_cannot_be_mistaken_for_one_of_its_code(code):
-    causes = _catalogue.causes_of(code)
+    causes = causes_of(code)
     assert causes == [code] or (len(causes) > 1 and code not in causes)
 
 

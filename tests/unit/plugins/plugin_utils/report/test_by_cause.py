@@ -8,17 +8,13 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import (
-    CAUSES,
-    SEVERE,
-    causes_of,
-    code_of,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CAUSES, SEVERE, code_of
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import make
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _page, _report, _symptoms
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.alert_reports import MUTE, NODE, NOW, report, two_checks, with_open
+from ansible_collections.ringrift.p2p.tests.support.any_finding import causes_of
 
 # CONTROLLER_OFFLINE is about no node, and replaces all other findings.
 SEVERE_CAUSES = [cause for cause, entry in CAUSES.items() if entry.severity in SEVERE and cause != "CONTROLLER_OFFLINE"]
