@@ -37,6 +37,21 @@ def test_each_use_of_a_role_observes_its_nodes(tmp_path, is_repaired):
     assert checks_of_lambda(nodes, [ROLE, ROLE]) == 2
 
 
+@pytest.mark.slow
+def test_a_role_copies_a_missing_model_although_no_node_needs_a_repair(tmp_path):
+    nodes, leader = fake_nodes.Nodes(tmp_path, 6), "hetzner-0"
+    path = tmp_path / "answers" / healthy.address(5)
+    answer = json.loads(path.read_text())
+    model = {"path": "/r/models/candidate_hex8_2p.pth", "modified": healthy.NOW - 3600, "is_finished": True}
+    answer["observation"].update(models=[model], leader_models={leader: {}})
+    path.write_text(json.dumps(answer))
+    playbook = nodes.folder / "own.yml"
+    playbook.write_text(json.dumps([{**ROLE, "hosts": "p2p", "roles": ["ringrift.p2p.orchestrator"]}]))
+    done = nodes.run("playbook", str(playbook), "--check")
+    report = json.loads((tmp_path / "reports/latest/report.json").read_text())
+    assert "copied candidate_hex8_2p.pth from vultr-5" in str(report["changes"].get(leader)), done["output"]
+
+
 def test_a_second_run_forgets_every_result_that_only_some_runs_register():
     read = set(re.findall(r'"(_*p2p_\w+)"', (ROOT / "plugins/plugin_utils/_run/_state.py").read_text()))
     tasks = "".join(path.read_text() for path in ROOT.glob("roles/p2p/tasks/*.yml"))

@@ -97,13 +97,22 @@ def test_every_node_tries_the_ports_of_the_voters_and_coordinators(monkeypatch):
     assert len(leaders) == 4
 
 
-def options_for(monkeypatch, hosts_file, **variables):
+@pytest.mark.parametrize(("source", "revision"), [(None, "main"), ("present", "main"), ("git", None), ("local", None)])
+def test_a_node_that_gets_releases_is_not_asked_for_the_commit_of_an_update(monkeypatch, source, revision):
+    options = options_for(monkeypatch, healthy.hosts_file(3, 3), task="update", orchestrator_source=source)
+    assert options.get("revision") == revision
+
+
+def options_for(monkeypatch, hosts_file, task="stabilize", **variables):
     setup = _probe_plan.plan_probes(hosts_file.encode(), "hosts.yaml", healthy.SETTINGS, ["hetzner-0"])
     state = types.SimpleNamespace(
-        setup={**setup, "settings": healthy.SETTINGS}, is_verifying=False, expected_nodes=list
+        setup={**setup, "settings": healthy.SETTINGS},
+        is_verifying=False,
+        expected_nodes=list,
+        request=types.SimpleNamespace(task=task),
     )
     monkeypatch.setattr(observe.RunState, "load", lambda _variables: state)
     action = object.__new__(observe.ActionModule)
     action._templar = types.SimpleNamespace(template=lambda value: value)
-    action.validate_argument_spec = lambda _options: (None, {"first": False, "quick": False})
+    action.validate_argument_spec = lambda _options: (None, {"first": True, "quick": False})
     return action.options_for({"inventory_hostname": "hetzner-0", **variables})
