@@ -48,7 +48,7 @@ PYSYNCOBJ_IN = by_node(os.environ.get("LAB_FIELD_PYSYNCOBJ", ""))
 NEVER_STARTS = os.environ.get("LAB_FIELD_NEVER_STARTS", "").split()
 # If this is set, a start spares jobs, and a former coordinator forgets that it was one.
 KIND = os.environ.get("LAB_FIELD_KIND", "")
-# The event loops of these nodes hang soon after their start.
+# The event loops of these nodes hang soon after their start, and they have a stale lock in /tmp.
 HANGING = os.environ.get("LAB_FIELD_HUNG", HUNG).split()
 # These settings of the stand-in are the same on all nodes, also on those that a run installs.
 COMMON_ENVIRONMENT = {"RINGRIFT_FIELDLIKE_SCALE": f"{FIELD_SCALE:g}"}
@@ -230,7 +230,7 @@ def files(node, known, hosts_file):
         result += _bystander()
     if unit in mechanisms and node.name not in LOCKED:
         result.append(File(wanted, link=unit))
-    if node.name == HUNG:
+    if node.name in HANGING:
         result += _leftovers(node)
     if node.name == COORDINATOR_BY_ENVIRONMENT:
         result.append(File(f"{node.path}/.env.local", ENV_LOCAL, owner=node.user))

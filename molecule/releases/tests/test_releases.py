@@ -91,6 +91,9 @@ def _assert_runs_with_current_settings_only(node, port):
 
 def test_the_first_run_of_today_only_finishes_what_earlier_runs_left():
     before = _snapshot("set-up")
+    # An earlier release exits with 0 even if it has skipped its node.
+    set_up = _differing(_snapshot("before"), before, re.compile("/etc/ringrift/"))
+    assert {node for run in history.RUNS for node in run.nodes} == {*set_up}
     assert "--skip-port-check" in _command_line(MOVED)
     _playbook("stabilize.yml")
     after = _snapshot("mended")
