@@ -14,3 +14,4 @@ breaking_changes:
 bugfixes:
   - In your own playbook, ``diagnose`` no longer reads the results of an earlier run.
   - In your own playbook, a role no longer prints an ignored error about a missing attribute ``asked``.
+  - A provider's role no longer rewrites the files that ``stabilize`` has written, because its defaults do not count as your settings.

@@ -42,10 +42,11 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
     settings: dict[str, t.Any] = dict.fromkeys(name[len(_PREFIX) :] for name in options("orchestrator"))
     settings.update((name[len(_PREFIX) :], value) for name, value in defaults("orchestrator").items())
     settings.update((name[len(_PREFIX) :], value) for name, value in variables.items() if name.startswith(_PREFIX))
-    settings["asked"] = {
-        name.partition("_")[2] for name, value in variables.items() if value != defaults("orchestrator").get(name)
-    }
-    provider_options = {**defaults(provider), **variables} if provider in _providers.ROLES else {}
+    provider_defaults = defaults(provider) if provider in _providers.ROLES else {}
+    provider_options = {**provider_defaults, **variables} if provider_defaults else {}
+    # A play that applies a role has that role's defaults among its variables.
+    unchanged = {**defaults("orchestrator"), **provider_defaults}
+    settings["asked"] = {name.partition("_")[2] for name, value in variables.items() if value != unchanged.get(name)}
     software = observation["orchestrator"]
     node_python = observation["python"]
     python = node_python["in_use"] or node_python["executable"] or DEFAULT_PYTHON

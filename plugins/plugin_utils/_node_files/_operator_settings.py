@@ -21,7 +21,7 @@ _OPTIONS = frozenset(
     "cluster_token consensus environment extra_args firewall hosts_content path port python "
     "restart_seconds sandbox service_manager stop_seconds user".split()
 )
-# A provider's role sets these to its defaults. They always count, so that the digest is the same without that role.
+# A provider has defaults for these. They always count, because running processes carry digests that include them.
 _SET_BY_PROVIDERS = ("path", "user")
 
 Change = t.Literal["code", "settings"]

@@ -13,7 +13,13 @@ import subprocess
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import entries, original_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import environment_files
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _paths, _rendering
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _providers
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
+    _desired_state,
+    _paths,
+    _rendering,
+    _role_options,
+)
 from ansible_collections.ringrift.p2p.tests.support.desired_nodes import (
     CASES,
     FIELD,
@@ -248,6 +254,14 @@ def test_the_operators_settings_override_those_of_the_file_and_the_provider(tmp_
     )
     assert environment_of(hidden(found["own"]), tmp_path)["RINGRIFT_X"] == 'a "$b" \\c'
     assert options(started_with(found["own"], tmp_path))["--x"] == "a b"
+
+
+@pytest.mark.parametrize("provider", _providers.ROLES)
+@pytest.mark.parametrize("case", ["field", "container"])
+def test_the_defaults_of_a_providers_role_change_no_file(case, provider):
+    plain = dict(CASES[case], provider=provider)
+    with_role = dict(plain, vars={**plain.get("vars", {}), **_role_options.defaults(provider)})
+    assert made("node", with_role)["wanted"] == made("node", plain)["wanted"]
 
 
 def test_a_container_of_a_provider_that_usually_has_systemd_starts_on_boot(tmp_path):
