@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reachability
 from ansible_collections.ringrift.p2p.tests.support import plan_clusters
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
@@ -70,11 +70,16 @@ def test_a_node_that_is_away_does_not_change_the_plan_of_others(seed, size, pick
     seen = running(
         plan_clusters.observe(cluster, before["candidates"], blocked=[*blocked(cluster), gone], only=others), before
     )
-    # A node that loses its only relay is not connected, and gets another one.
-    cut_off = [name for name in others if before["nodes"][name]["relays"] == [gone]]
+    # A node that loses the only relay that it can dial is not connected, and gets another one.
+    address = _reachability.public_address(cluster["hosts"][gone])
+    cut_off = [name for name in others if before["nodes"][name]["relay_peers"] == [address]]
     connected = [name for name in others if name not in cut_off]
     after = plan(cluster, seen, working=connected, away=[gone])
-    assert differences(before, after, connected) == set()
+    expected = {name: in_force(before, name) for name in connected}
+    if gone == before["coordinator"] and after["coordinator"] in connected:
+        # The cluster has no leader without a coordinator, so one node takes over.
+        expected[after["coordinator"]]["coordinator"] = True
+    assert {name: in_force(after, name) for name in connected} == expected
     assert {name: edit for name, edit in after["edits"].items() if name in connected} == {
         name: edit for name, edit in before["edits"].items() if name in connected
     }
