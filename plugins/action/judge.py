@@ -272,7 +272,8 @@ class _Check:
         find_release, limit = release_finder(), ",".join(state.request.nodes)
         settings = setup["settings"]
         cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)
-        inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed)))
+        dropping = {name for name, result in self.observed.items() if result.get("drops_connections")}
+        inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed), dropping))
         if state.request.leader:
             inputs = inputs._replace(controller_mac=_mac_check.controller_mac(state, cluster, limit))
         keeps_nodes = False

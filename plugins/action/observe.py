@@ -13,7 +13,7 @@ from ..plugin_utils._node_files import _direct_call, _node_code, _paths
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.execute import _modules
 from ..plugin_utils._run.execute._node_action import module_caller
-from ..plugin_utils._run.inputs import _probe_plan, _task_context
+from ..plugin_utils._run.inputs import _open_ports, _probe_plan, _task_context
 from . import node_info
 
 ENTRY_POINT = "_observation.probe_runner"
@@ -43,7 +43,11 @@ class ActionModule(node_info.ActionModule):
         name, state = task_vars["inventory_hostname"], RunState.load(task_vars)
         if name not in state.setup["scope"]:
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
+        public_address = None if self._task.args.get("quick") else state.setup["public_addresses"].get(name)
+        drops_connections = _open_ports.start_attempt(public_address, self._play_context.remote_addr)
         result = super().run(tmp, task_vars)
+        if "observation" in result and drops_connections(result["observation"]):
+            result["drops_connections"] = True
         if "observation" in result and not _direct_call.has_configured_python(task_vars):
             result["ansible_facts"] = {_direct_call.SYSTEM_PYTHON_FACT: True}
         if "observation" in result and state.rolls_back and self._task.args.get("first"):

@@ -46,6 +46,10 @@ observation:
   description: The observation of M(ringrift.p2p.node_info).
   returned: if it is valid
   type: dict
+drops_connections:
+  description: The controller's attempt to connect to the node's public address has timed out.
+  returned: if so, and the node has neither a token nor the firewall
+  type: bool
 rollback_preview:
   description: What M(ringrift.p2p.node_config) would do to roll the node back.
   returned: with O(first) in a rollback

@@ -53,6 +53,7 @@ class ObserveResult(TaskResult, total=False):
     observation: Observation
     observation_invalid: str
     observation_timed_out: bool
+    drops_connections: bool
     rollback_preview: ConfigResult
 
 

@@ -43,6 +43,8 @@ class ProbePlan(t.TypedDict):
     files: list[str]
     # The addresses that every node tries.
     candidates: list[str]
+    # The controller probes the public address of each node in the scope.
+    public_addresses: dict[str, str | None]
     voters: list[str]
     # Voters that the run may not change. They still vote, so they are queried too.
     voters_outside: list[str]

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 import errno
 import socket
+import typing as t
+from concurrent.futures import ThreadPoolExecutor
 
 from ....module_utils._cluster import http, parallel
 from ....module_utils._node.address import split_host_port
+from ....module_utils._observation.schema import Observation
 from ..._hosts_file._types import Cluster
 from ..._observation._facts import Observations
 from ..._plan import _reachability
@@ -18,18 +21,40 @@ TIMEOUT_SECONDS = 2.0
 MAX_THREADS = 64
 
 
-def find(cluster: Cluster, observations: Observations) -> dict[str, str]:
-    """Return the public address of each such observed node. The request is for a path that does not exist.
+def start_attempt(address: str | None, login_host: str | None) -> t.Callable[[Observation], bool]:
+    """Start to connect to a node's public address, so that the timeout passes while the node is being observed.
 
-    An active firewall may admit the controller as a member, so its node is not probed.
+    Return a function that takes the node's observation, and returns whether its port needs a probe but drops
+    connections. Nothing is sent, and only the machine that the run logs in to is dialled.
     """
+    if not address or split_host_port(address, http.DEFAULT_PORT)[0] != login_host:
+        return lambda _observation: False
+    attempt = ThreadPoolExecutor(1).submit(http.try_connect, address, TIMEOUT_SECONDS)
+
+    def drops(observation: Observation) -> bool:
+        needs_probe = observation["node_id"] in _unguarded({observation["node_id"]: observation})
+        return needs_probe and attempt.result().error_kind == "timed_out"
+
+    return drops
+
+
+def _unguarded(observations: Observations) -> set[str]:
+    """Return the nodes with neither a token nor an active firewall. A firewall may admit the controller as a member."""
     without_token: set[str] = set()
     for observation in observations.values():
         without_token.update(name for name, is_required in observation["requires_token"].items() if not is_required)
+    return {name for name in without_token & observations.keys() if not observations[name]["firewall"]}
+
+
+def find(cluster: Cluster, observations: Observations, dropping: t.Container[str] = ()) -> dict[str, str]:
+    """Return the public address of each observed node that accepts commands. The request is for an unknown path.
+
+    `dropping` has the nodes at which an attempt to connect has already timed out.
+    """
     candidates = {}
-    for name in sorted(without_token & observations.keys() & cluster["hosts"].keys()):
+    for name in sorted(_unguarded(observations) & cluster["hosts"].keys()):
         address = _reachability.public_address(cluster["hosts"][name])
-        if address and not observations[name]["firewall"]:
+        if address and name not in dropping:
             candidates[name] = address
     results = parallel.map_in_threads(
         lambda name: _is_open(name, candidates[name], observations), list(candidates), MAX_THREADS

@@ -16,7 +16,7 @@ from ..._diagnosis import _cluster_state
 from ..._hosts_file import _spelling
 from ..._node_files import _paths
 from ..._observation import _presence, _validation
-from ..._plan import _leader_succession, _raft
+from ..._plan import _leader_succession, _raft, _reachability
 from ..._report._run_types import ProbePlan, RunSetup
 from .._types import LeaderCheckOptions
 from . import _inputs, _pause
@@ -68,6 +68,7 @@ def plan_probes(
         "watch": _validation.select_observers(scope, cluster["voters"], run),
         "files": list(_paths.MANAGED),
         "candidates": plan["candidates"],
+        "public_addresses": {name: _reachability.public_address(hosts[name]) for name in scope},
         "voters": voters,
         "voters_outside": outside,
         "heard": unmanaged,

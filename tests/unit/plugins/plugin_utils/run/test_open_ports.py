@@ -5,6 +5,10 @@
 
 from __future__ import annotations
 
+import contextlib
+import socket
+import time
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
@@ -58,3 +62,46 @@ def test_open_ports_are_one_medium_finding_whose_remedy_lasts():
     (finding,) = [item for item in findings if item["code"] == "PORT_OPEN"]
     assert (finding["severity"], len(finding["evidence"])) == ("medium", 2)
     assert "orchestrator_firewall: true" in finding["remedy"]
+
+
+def unguarded(**changes):
+    return {"node_id": "public", "requires_token": {"public": False}, "firewall": None, "candidates": {}, **changes}
+
+
+@pytest.fixture
+def dropping_address():
+    """Return the address of a socket whose full queue drops further connections."""
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as server, contextlib.ExitStack() as stack:
+        for _attempt in range(300):
+            try:
+                stack.enter_context(socket.create_connection(server.getsockname(), 0.2))
+            except TimeoutError:
+                break
+        yield f"127.0.0.1:{server.getsockname()[1]}"
+
+
+def test_the_timeout_passes_during_the_observation_and_not_again(monkeypatch, dropping_address):
+    drops = _open_ports.start_attempt(dropping_address, "127.0.0.1")
+    time.sleep(_open_ports.TIMEOUT_SECONDS)
+    observed_at = time.monotonic()
+    assert drops(unguarded())
+    assert time.monotonic() - observed_at < _open_ports.TIMEOUT_SECONDS
+    monkeypatch.setattr(http, "rejects", lambda *_arguments: pytest.fail("the port was probed again"))
+    assert _open_ports.find(_parser.parse(HOSTS, "hosts.yaml"), {"public": unguarded()}, {"public"}) == {}
+
+
+@pytest.mark.parametrize("guard", [{"firewall": True}, {"requires_token": {"public": True}}])
+def test_no_run_waits_for_the_port_of_a_guarded_node(monkeypatch, guard):
+    monkeypatch.setattr(http, "try_connect", lambda *_arguments: http.ConnectResult(False, error_kind="timed_out"))
+    assert not _open_ports.start_attempt(ADDRESS, "203.0.113.5")(unguarded(**guard))
+
+
+def test_a_port_that_accepts_the_connection_is_still_probed():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        assert not _open_ports.start_attempt(f"127.0.0.1:{server.getsockname()[1]}", "127.0.0.1")(unguarded())
+
+
+@pytest.mark.parametrize("address", [None, ADDRESS])
+def test_no_other_machine_is_dialled_before_the_node_has_responded(monkeypatch, address):
+    monkeypatch.setattr(http, "try_connect", lambda *_arguments: http.ConnectResult(False, error_kind="timed_out"))
+    assert not _open_ports.start_attempt(address, "ssh5.example.net")(unguarded())
