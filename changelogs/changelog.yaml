@@ -673,8 +673,13 @@ releases:
         longer mixes the results of their runs.
       - A preview no longer predicts that the run stops because SSH fails to a voter
         that still sends heartbeats.
+      - A provider's role no longer rewrites the files that ``stabilize`` has written,
+        because its defaults do not count as your settings.
       - A removal skips a node that has just crashed if nothing else would restart
         its orchestrator.
+      - A run no longer makes a node advertise a public address that it has found
+        to be wrong, which could cut the node off. The node advertises its Tailscale
+        address instead, or else one that its orchestrator chooses.
       - A run with an older hosts file no longer changes who leads, and ``next`` gives
         the command that ends a split.
       - A second use of a role in one playbook checks the nodes again.
@@ -691,6 +696,8 @@ releases:
         command that gives them up.
       - In your own playbook, ``diagnose`` no longer reads the results of an earlier
         run.
+      - In your own playbook, a role no longer prints an ignored error about a missing
+        attribute ``asked``.
       - Keeper - a node whose keeper has lost its files no longer counts as protected,
         and ``setup`` repairs it.
       - Long wait - a node whose orchestrator has stopped no longer counts as updated.
@@ -830,6 +837,7 @@ releases:
     - 2.0.0-saved-plans.yml
     - 2.0.0-trainings.yml
     - 2.0.0-undo-and-mac.yml
+    - 2.0.0-wrong-address.yml
     modules:
     - description: 'Step of the playbooks: read a model, or write its copy'
       name: model_file
