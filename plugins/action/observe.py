@@ -44,7 +44,8 @@ class ActionModule(node_info.ActionModule):
         if name not in state.setup["scope"]:
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
         public_address = None if self._task.args.get("quick") else state.setup["public_addresses"].get(name)
-        drops_connections = _open_ports.start_attempt(public_address, self._play_context.remote_addr)
+        ssh_host = self._play_context.remote_addr if self._connection.transport == "ssh" else None
+        drops_connections = _open_ports.start_attempt(public_address, ssh_host)
         result = super().run(tmp, task_vars)
         if "observation" in result and drops_connections(result["observation"]):
             result["drops_connections"] = True

@@ -21,13 +21,13 @@ TIMEOUT_SECONDS = 2.0
 MAX_THREADS = 64
 
 
-def start_attempt(address: str | None, login_host: str | None) -> t.Callable[[Observation], bool]:
+def start_attempt(address: str | None, ssh_host: str | None) -> t.Callable[[Observation], bool]:
     """Start to connect to a node's public address, so that the timeout passes while the node is being observed.
 
     Return a function that takes the node's observation, and returns whether its port needs a probe but drops
-    connections. Nothing is sent, and only the machine that the run logs in to is dialled.
+    connections. Nothing is sent, and only the machine that SSH connects to is dialled.
     """
-    if not address or split_host_port(address, http.DEFAULT_PORT)[0] != login_host:
+    if not address or split_host_port(address, http.DEFAULT_PORT)[0] != ssh_host:
         return lambda _observation: False
     attempt = ThreadPoolExecutor(1).submit(http.try_connect, address, TIMEOUT_SECONDS)
 
