@@ -91,10 +91,12 @@ def test_dead_seed_is_reported_with_who_tried_it(address, asked):
 def test_dead_seed_is_in_effect_nowhere(name):
     known = topology.nodes(topology.load())[name]
     source = containers.execute(name, "cat", f"{known.path}/{origin.SEED_LIST}")
-    for dead in (DEAD_IN_FILE, DEAD_PIN):
+    # Only the machine with the wrong address has a record of it, which RingRift does not read.
+    record = [f"ORCHESTRATOR_WRONG_ADDRESS={DEAD_IN_FILE}"] if name == DRIFTED else []
+    for dead, expected in ((DEAD_IN_FILE, record), (DEAD_PIN, [])):
         assert dead not in _peers(name)
         assert dead not in source
-        assert not [line for line in _running(name, "environ") if dead in line]
+        assert [line for line in _running(name, "environ") if dead in line] == expected
 
 
 def test_the_machine_with_a_wrong_public_address_advertises_its_tailscale_address():
@@ -119,9 +121,20 @@ def test_rented_container_boots_with_public_seeds_only():
     assert topology.LAB_OVERLAY not in "\n".join(_running(OUTSIDE, "cmdline"))
     environment = dict(line.partition("=")[::2] for line in _running(OUTSIDE, "environ"))
     assert {name: environment[name].split(",") for name in SEED_VARIABLES} == dict.fromkeys(SEED_VARIABLES, peers)
-    source = containers.execute(OUTSIDE, "cat", f"/root/ringrift/ai-service/{origin.SEED_LIST}")
+
+
+def _seeds_in_source(name):
+    source = containers.execute(name, "cat", f"{topology.nodes(topology.load())[name].path}/{origin.SEED_LIST}")
     literal = source.partition("BOOTSTRAP_SEEDS")[2].partition("[\n")[2].partition("]\n")[0]
-    assert [line.split('"')[1] for line in literal.splitlines() if '"' in line][: len(peers)] == peers
+    return [line.split('"')[1] for line in literal.splitlines() if '"' in line]
+
+
+def test_the_source_has_the_seeds_unless_the_node_resets_it_at_each_start():
+    peers = _peers(DRIFTED)
+    assert _seeds_in_source(DRIFTED)[: len(peers)] == peers
+    assert all(address.startswith(topology.LAB_OVERLAY) for address in _seeds_in_source(OUTSIDE))
+    findings = _report(REPORTS)["after"]["findings"]
+    assert [item["node"] for item in findings if item["code"] == "SEEDS_NOT_LASTING"] == [OUTSIDE]
 
 
 def test_file_with_overlay_addresses_alone_is_refused_and_the_error_names_what_is_missing(tmp_path):
