@@ -64,9 +64,10 @@ def test_the_firewall_keeps_strangers_out_and_the_cluster_whole():
     said = _stabilize(**wanted)
     assert _open_to_strangers() == set()
     assert all("elements" in _switch(name) and "expires" not in _switch(name) for name in before)
-    # A container gets none from inside.
-    assert "FIREWALL_MISSING" in said and f" connected={len(NODES)}/{len(NODES)} " in said, said
-    assert " changed=0 " in _stabilize(**wanted)
+    assert f" connected={len(NODES)}/{len(NODES)} " in said, said
+    # The container can't have a firewall, and needs none, because its provider publishes no port.
+    said = _stabilize(**wanted)
+    assert " changed=0 " in said and "FIREWALL_MISSING" not in said and " verdict=healthy " in said, said
     subprocess.run(["docker", "restart", f"ringrift-lab{INSTANCE}-{NODES[0]}"], check=True, capture_output=True)
     _stabilize(**wanted)
     assert _open_to_strangers() == set()
