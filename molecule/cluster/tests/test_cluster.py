@@ -165,9 +165,12 @@ def test_the_hung_orchestrator_was_replaced_by_one_under_the_keeper():
 
 
 def test_nodes_outside_the_overlay_start_with_public_seeds():
-    for name, path in (("vast-30274241", "/root"), ("vast-29128352", "/workspace")):
-        source = _node(name, "cat", f"{path}/ringrift/ai-service/scripts/p2p/managers/initialization_manager.py")
-        assert PUBLIC in source.partition("BOOTSTRAP_SEEDS")[2].partition("\n]")[0]
+    """These containers reset their checkouts at each start, so the seeds are on the command line."""
+    for name in ("vast-30274241", "vast-29128352"):
+        words = _node(name, "pgrep", "-oaf", "^[^ ]*python3? scripts/p2p_orchestrator.py").split()
+        # If an option is given twice, the later one counts.
+        peers = dict(zip(words, words[1:]))["--peers"].split(",")
+        assert all(address.startswith(PUBLIC) for address in peers), peers
 
 
 def test_rented_containers_come_back_after_a_restart():

@@ -151,6 +151,7 @@ def given(tmp_path_factory):
             "<url>": str(folder / "software"),
             "<vault-file>": str(folder / "vault.yml"),
             "<node>": "NODE",
+            "<limit>": "NODE",
             "<mac>": "A",
             "<voter>,<voter>": "D,E",
             "<voter>": "A",
