@@ -14,7 +14,7 @@ import types
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _node_code
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports, _probe_plan
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 
@@ -101,6 +101,26 @@ def test_every_node_tries_the_ports_of_the_voters_and_coordinators(monkeypatch):
 def test_a_node_that_gets_releases_is_not_asked_for_the_commit_of_an_update(monkeypatch, source, revision):
     options = options_for(monkeypatch, healthy.hosts_file(3, 3), task="update", orchestrator_source=source)
     assert options.get("revision") == revision
+
+
+@pytest.mark.parametrize("drops", [False, True])
+def test_the_public_port_is_tried_while_the_node_is_observed(monkeypatch, drops):
+    events = []
+    setup = {"scope": ["node"], "public_addresses": {"node": "203.0.113.5:8770"}}
+    monkeypatch.setattr(
+        observe.RunState, "load", lambda _variables: types.SimpleNamespace(setup=setup, rolls_back=False)
+    )
+    monkeypatch.setattr(_open_ports, "start_attempt", lambda *target: events.append(target) or (lambda _seen: drops))
+    monkeypatch.setattr(node_info.ActionModule, "run", lambda *_rest: events.append("observed") or {"observation": {}})
+    action = object.__new__(observe.ActionModule)
+    action._task = types.SimpleNamespace(args={})
+    action._connection = types.SimpleNamespace(transport="ssh")
+    action._play_context = types.SimpleNamespace(remote_addr="203.0.113.5")
+
+    result = action.run(task_vars={"inventory_hostname": "node"})
+
+    assert events == [("203.0.113.5:8770", "203.0.113.5"), "observed"]
+    assert result.get("drops_connections", False) is drops
 
 
 def options_for(monkeypatch, hosts_file, task="stabilize", **variables):
