@@ -115,10 +115,9 @@ class WorkLoop:
 class Job(Process):
     """A job in a process of its own. `item` is None unless it is a training."""
 
-    def __init__(self, orchestrator, script, seconds):
-        super().__init__(orchestrator.machine, [PYTHON, f"scripts/{script}"], orchestrator.pid, orchestrator.unit)
-        self.due = self.started + seconds
-        self.item = Item(orchestrator, "training") if "train" in script else None
+    def __init__(self, orchestrator, argv, seconds, directory="/"):
+        super().__init__(orchestrator.machine, argv, orchestrator.pid, orchestrator.unit, directory=directory)
+        self.due, self.item = self.started + seconds, None
 
     def wake(self):
         self.exit(0)
@@ -133,6 +132,14 @@ class Job(Process):
         return any(process and process.adopts_orphans for process in (parent, grandparent))
 
 
+class Script(Job):
+    """A job that runs one of RingRift's scripts."""
+
+    def __init__(self, orchestrator, script, seconds):
+        super().__init__(orchestrator, [PYTHON, f"scripts/{script}"], seconds)
+        self.item = Item(orchestrator, "training") if "train" in script else None
+
+
 class Training(Job):
     """A training with RingRift's command line, which saves a model. Nothing reports one that the leader has pushed."""
 
@@ -141,8 +148,8 @@ class Training(Job):
         folder = os.path.dirname(orchestrator.directory) if is_pushed else orchestrator.directory
         name = f"models/candidate_hex{len(world.trainings)}_2p.pth"
         argv = [PYTHON, "-m", "app.training.train", "--epochs", "50", "--save-path", name]
-        Process.__init__(self, orchestrator.machine, argv, orchestrator.pid, orchestrator.unit, directory=folder)
-        self.due, self.path, self.item = self.started + seconds, f"{folder}/{name}", None
+        super().__init__(orchestrator, argv, seconds, folder)
+        self.path = f"{folder}/{name}"
         world.trainings.append(self)
         if not is_pushed:
             self.item = Item(orchestrator, "training")

@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _scree
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Job
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Script
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
@@ -72,11 +72,11 @@ class Operator:
 
     def start_selfplay(self):
         for name in filter(self.cluster.responds, self.workers):
-            Job(self.cluster.listener(name), "run_gpu_selfplay.py", NEVER)
+            Script(self.cluster.listener(name), "run_gpu_selfplay.py", NEVER)
 
     def start_training(self, name, seconds=NEVER):
         """Start a training, and return its item of work."""
-        return Job(self.cluster.listener(name), "train.py", seconds).item
+        return Script(self.cluster.listener(name), "train.py", seconds).item
 
     def crash(self, name, line):
         process = self.cluster.listener(name)

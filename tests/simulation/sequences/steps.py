@@ -243,7 +243,7 @@ class Sequences(RuleBasedStateMachine):
     def new_job(self, name, script):
         with self.step():
             if self.cluster.responds(name):
-                simulated.Job(self.cluster.listener(name), script, NEVER)
+                jobs.Script(self.cluster.listener(name), script, NEVER)
 
     @rule(name=nodes)
     def new_gauntlet(self, name):
