@@ -66,7 +66,7 @@ def follow(done, voters):
     typed = []
     while not is_whole(done, voters) and done.step and len(typed) < STEPS:
         # Only the operator knows that a machine at the old address is new, and does not just lack a volume.
-        installation = re.search(r"For a new machine, [^`]*`([^`]+)`", " ".join(done.said.split()))
+        installation = re.search(r"lost for good, [^`]*`([^`]+)`", " ".join(done.said.split()))
         typed.append(installation[1] if installation else done.step)
         done = run(typed[-1])
         if not typed[-1].startswith("ansible-playbook"):

@@ -397,8 +397,9 @@ def _reached_goal(report: Report, findings: _OpenFindings) -> NextStep | None:
         return None
     if not report["after"]["leader_agreed"] and not report["run"]["rollback"]:
         return _continuation("Repair the other workers, then the voters", _unlimited(report["run"]))
-    if findings.has("NOT_STARTED"):
-        return findings.step_of("NOT_STARTED")
+    for code in ("NOT_STARTED", "NO_ORCHESTRATOR"):
+        if findings.has(code):
+            return findings.step_of(code)
     return _after_success(report, findings)
 
 

@@ -58,6 +58,8 @@ def progress(state: RunState) -> Progress:
             remaining[name] = Remaining(reason="unknown", detail="it could not be checked")
         elif requested and all(is_reached[goal](name, observation) for goal in requested):
             continue
+        elif not requested and check.stays_empty(name):
+            remaining[name] = obstacle or Remaining(reason="skipped", detail="RingRift is not installed on it")
         elif obstacle or (requested and not state.is_check_mode):
             remaining[name] = obstacle or Remaining(reason="failed", detail="")
     result: Progress = {"goals": requested, "nodes": names, "remaining": remaining}
@@ -146,7 +148,12 @@ class _LastCheck:
         if "update" in requested or "restart" in requested:
             return members
         active = [name for name in members if not self._has_finding(name, "MAINTENANCE")]
-        return active if requested else [name for name in active if name in plan["nodes"] or name in plan["refused"]]
+        repaired = {*plan["nodes"], *plan["refused"], *filter(self.stays_empty, active)}
+        return [name for name in active if requested or name in repaired]
+
+    def stays_empty(self, name: str) -> bool:
+        """Return whether the node has no checkout, and this run does not install one."""
+        return self._has_finding(name, "NO_ORCHESTRATOR") and name not in self.plan["nodes"]
 
     def _is_out_of_reach(self, name: str) -> bool:
         """Return whether a node may have files to roll back, but the run could not plan that."""
