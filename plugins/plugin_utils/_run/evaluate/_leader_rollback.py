@@ -204,7 +204,7 @@ def coordinator_lines(preview: ConfigResult, observation: Observation) -> list[s
     """Return where the node's own files set the coordinator variable, even while managed ones override it."""
     restores, had_variable = preview.get("restores"), (preview.get("situation") or {}).get("coordinator")
     active = {mechanism["location"] for mechanism in observation["start_mechanisms"] if mechanism["active"]}
-    rewritten = {change["path"] for change in preview.get("files") or () if change["action"] != "unchanged"}
+    rewritten = _rewritten_paths(preview)
     lines = []
     for setting in observation["coordinator_environment"]:
         is_own = setting["location"] not in (SETTINGS, *rewritten) and not _facts.is_from_dotenv(setting)
@@ -221,7 +221,22 @@ def _enables_raft(preview: ConfigResult, observation: Observation) -> bool:
     if not restores or not observation["orchestrator"]["engines"]["pysyncobj"]:
         return False
     before, after = observation["written"]["environment"], restores["variables"] or {}
-    own = (item for item in observation["start_mechanisms"] if item["location"] not in observation["written"]["files"])
-    if any(item["active"] and not is_true(item["environment"].get(_raft.RAFT_VARIABLE, "true")) for item in own):
-        return False
-    return before.get(_raft.RAFT_VARIABLE) == "false" and after.get(_raft.RAFT_VARIABLE) != "false"
+    loses_variable = before.get(_raft.RAFT_VARIABLE) == "false" and after.get(_raft.RAFT_VARIABLE) != "false"
+    return loses_variable and not _disables_raft_itself(preview, observation)
+
+
+def _disables_raft_itself(preview: ConfigResult, observation: Observation) -> bool:
+    """Return whether a drop-in or an environment file of the node's own unit keeps Raft off after the rollback.
+
+    Other mechanisms prove nothing: their environment includes the managed variables, as that of the process does.
+    """
+    rewritten = _rewritten_paths(preview)
+    kept = [item for item in observation["start_mechanisms"] if item["active"] and item["location"] not in rewritten]
+    units = {item["name"] for item in kept if item["kind"] == "unit"}
+    files = [item for item in kept if item["kind"] in ("drop_in", "environment_file") and item["name"] in units]
+    values = [item["environment"][_raft.RAFT_VARIABLE] for item in files if _raft.RAFT_VARIABLE in item["environment"]]
+    return bool(values) and not any(map(is_true, values))
+
+
+def _rewritten_paths(preview: ConfigResult) -> set[str]:
+    return {change["path"] for change in preview.get("files") or () if change["action"] != "unchanged"}

@@ -28,7 +28,8 @@ def without_second_leaders(
         if lines:
             edits.append(f"On {name}, delete {COORDINATOR_VARIABLE} from {_text.one_line(' and '.join(lines))}.")
         else:
-            edits.append(f"On {name}, add {_raft.RAFT_VARIABLE}=false to its own unit, or uninstall pysyncobj.")
+            setting = f"Environment={_raft.RAFT_VARIABLE}=false"
+            edits.append(f"On {name}, uninstall pysyncobj, or give its own unit a drop-in with {setting}.")
         refusals.append(f"{name} still needs the collection: {cause}, which makes a second leader. {edits[-1]}")
     if not refusals:
         return run_plan
