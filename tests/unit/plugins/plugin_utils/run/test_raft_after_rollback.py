@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A rollback or a removal notices that it would enable Raft again, although the managed variable is in use until then."""
+"""A rollback or a removal notices that it would enable Raft again, although the node runs without it until then."""
 
 from __future__ import annotations
 
