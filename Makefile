@@ -54,7 +54,7 @@ test: setup ## for every change: lint, the quick tests, and the repair of a smal
 	$(LAB) host
 	$(BIN)/python tools/gate/run.py
 
-test-all: setup ## before a release: also the slow tests and the main scenarios (root, about an hour)
+test-all: setup ## before a release: also the slow tests and the main scenarios (root, about 80 minutes)
 	$(LAB) host
 	$(BIN)/python tools/gate/run.py --all
 
