@@ -660,8 +660,8 @@ releases:
         value.'
       - '``rollback`` and ``uninstall`` wait for the trainings and gauntlets of working
         nodes. Pass ``-e p2p_busy=restart`` to give them up.'
-      - '``uninstall`` refuses a removal that would bring a second leader back. Delete
-        the line that it names, and run it again.'
+      - '``uninstall`` refuses a removal that would bring a second leader back. Make
+        the edit that it names, and run it again.'
       bugfixes:
       - A leader that has recovered from a crash loop is no longer reported as crashing.
       - A plan lists the missing models that the run would copy, and no longer says

@@ -14,7 +14,7 @@ breaking_changes:
     Mac - ``stabilize`` on the Mac restarts its orchestrator last if a repair needs that, and if the restart loads no other code. To prevent it,
     pass ``-l`` without the Mac.
   - >-
-    ``uninstall`` refuses a removal that would bring a second leader back. Delete the line that it names, and run it again.
+    ``uninstall`` refuses a removal that would bring a second leader back. Make the edit that it names, and run it again.
 bugfixes:
   - >-
     Rollback - a node whose preview fails no longer stops the others, and the next rollback tries it again. A rollback with ``-l`` no longer
