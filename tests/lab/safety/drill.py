@@ -4,7 +4,7 @@
 """The drill: twelve accidents on unprotected and protected nodes, with systemd and in containers.
 
 Every accident has its own two nodes, and is played three times: before `protect`, right after it, and once the
-orchestrator runs under the keeper. The exit status is 1 if a goal is missed. `--short` plays only two accidents.
+orchestrator runs under a new keeper. The exit status is 1 if a goal is missed. `--short` plays only two accidents.
 """
 
 from __future__ import annotations
@@ -112,9 +112,11 @@ def is_under_keeper(node: Node) -> bool:
 
 
 def hand_over_to_keeper(node: Node) -> None:
-    """Kill an orchestrator that the keeper has not started, so that it starts the next one."""
-    if not is_under_keeper(node):
-        node.run(f"kill -KILL {orchestrator_pid(node)}", check=False)
+    """Kill the orchestrator and any keeper, so that a new keeper starts the next orchestrator.
+
+    A keeper that has restarted a hung orchestrator waits twice as long next time. The goals are for a first hang.
+    """
+    node.run(f"kill -KILL $(pgrep -x keeper-main) {orchestrator_pid(node)}", check=False)
     if seconds_until(lambda: node.responds(timeout=2) and is_under_keeper(node), HANG_LIMIT) is None:
         raise containers.LabError(f"the keeper of {node.name} did not take over")
 
