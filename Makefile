@@ -4,14 +4,22 @@
 
 SHELL := /bin/bash
 PYTHON ?= python3
+MINIMUM_PYTHON := $(shell cat .python-version)
 VENV := .venv
 BIN := $(VENV)/bin
 LAB := $(BIN)/python molecule/lab/lab.py
 STOP_ON_HANG := -o faulthandler_timeout=1800 -o faulthandler_exit_on_timeout=true --max-worker-restart 0
 UNIT := $(BIN)/python -m pytest --dist loadfile --no-loadscope-reorder -rs $(STOP_ON_HANG)
+# An environment of another Python is built again. The search for $(PYTHON) must not find the environment's own.
+BASE_PYTHON := PATH="$(subst $(CURDIR)/$(BIN):,,$(PATH))" $(PYTHON)
+VERSION_OF = $(shell $(1) -c 'import sys; print("%d.%d" % sys.version_info[:2])' 2>/dev/null)
+PYTHON_VERSION := $(call VERSION_OF,$(BASE_PYTHON))
+OTHER_PYTHON := $(if $(filter $(PYTHON_VERSION),$(call VERSION_OF,$(BIN)/python)),,other-python)
 # Where ansible-core looks for its own programs.
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
+# ansible-core prints this warning at each start.
+export PYTHONWARNINGS := ignore:DSA is deprecated
 # The tests start thousands of interpreters, and each would compile the collection again.
 unexport PYTHONDONTWRITEBYTECODE
 PICTURE := chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=900,1250 --screenshot=
@@ -35,9 +43,11 @@ help: ## list the main targets; the Makefile describes the others
 
 setup: $(VENV)/.ready ## create .venv with the pinned requirements
 
-$(VENV)/.ready: requirements.txt constraints.txt
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo "Python 3.11 or later is needed; name it: make PYTHON=python3.12 $@" >&2; exit 1; }
-	@test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
+other-python:
+
+$(VENV)/.ready: requirements.txt constraints.txt $(OTHER_PYTHON)
+	@printf '%s\n' $(MINIMUM_PYTHON) "$(PYTHON_VERSION)" | sort -VC || { echo "Python $(MINIMUM_PYTHON) or later is needed; name it: make PYTHON=python$(MINIMUM_PYTHON) $(MAKECMDGOALS)" >&2; exit 1; }
+	$(if $(OTHER_PYTHON),$(BASE_PYTHON) -m venv --clear $(VENV))
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --requirement requirements.txt --constraint constraints.txt
 	@touch $@
 
@@ -81,8 +91,8 @@ attack: setup ## the attack tests at full length; ROUNDS, MUTATIONS and SECONDS_
 	MUTATIONS=$(MUTATIONS) RINGRIFT_ATTACK_SECONDS=$(SECONDS_OF_ATTACK) $(BIN)/python -m pytest -rs -m "attack$(if $(SHORT), and not slow)"
 	$(BIN)/python tests/lab/attack/inotify_user.py --rounds $(ROUNDS)
 
-matrix: setup ## each supported ansible-core, each Python of the nodes, and no root; OPTIONS="2.18 node" chooses
-	$(BIN)/python tools/matrix/run.py $(if $(SHORT),--quick 2.16) $(OPTIONS)
+matrix: setup ## each Python of the nodes, the refusal of an old controller, and no root; OPTIONS="3.10 controller" chooses
+	$(BIN)/python tools/matrix/run.py $(if $(SHORT),controller) $(OPTIONS)
 	$(if $(OPTIONS),,$(MAKE) unit-user)
 
 scenarios: ## the longer scenarios, and the demo

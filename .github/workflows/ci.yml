@@ -25,62 +25,54 @@ jobs:
       # Ubuntu does not have the keys with which mmdebstrap verifies Debian's packages.
       RINGRIFT_LAB_BASE_IMAGE: debian:12
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The compatibility tests run the code of earlier releases.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - name: Run the tests as root, which the lab needs
-        run: sudo env "PATH=$PATH" "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make test
+        run: sudo env "PATH=$PATH" GITHUB_ACTIONS=true "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make test
       - name: Keep the logs
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           path: .work/gate/
           include-hidden-files: true
 
-  core:
-    name: ansible-core ${{ matrix.core }}
+  other-pythons:
+    name: The nodes' oldest Python, and an old controller
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        # The oldest and the newest version in tools/matrix/run.py. The weekly workflow tests all of them.
-        include:
-          - core: "2.16"
-            python: "3.11"
-          - core: "2.22"
-            python: "3.13"
-    env:
-      CORE: ${{ matrix.core }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: ${{ matrix.python }}
+          python-version: "3.10"
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
       - name: Run the tests as root, which gives them a network of their own
-        run: sudo env "PATH=$PATH" make matrix "OPTIONS=--quick $CORE"
+        run: sudo env "PATH=$PATH" make matrix "OPTIONS=3.10 controller"
 
   macos:
     name: macOS as controller
     runs-on: macos-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: "3.13"
+          python-version-file: .python-version
       - run: make unit-controller
       - run: make check-run
       - name: Install the newest ansible-core, as a new Mac gets it
@@ -102,10 +94,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - run: make docsite

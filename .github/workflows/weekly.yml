@@ -31,31 +31,33 @@ jobs:
       # Ubuntu does not have the keys with which mmdebstrap verifies Debian's packages.
       RINGRIFT_LAB_BASE_IMAGE: debian:12
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The compatibility tests run the code of earlier releases.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          # The last one is the default. The others are for make matrix.
+          # These are for make matrix.
           python-version: |
-            3.8
-            3.9
             3.10
+            3.11
             3.12
             3.13
-            3.11
+            3.14
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
       - name: Install tmux, and let make unit-user create a user namespace
         run: |
           sudo apt-get update -q
           sudo apt-get install -y -q tmux
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - name: Run the tests as root, which the lab needs
-        run: sudo env "PATH=$PATH" "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make "$TARGET" "SHORT=$SHORT"
+        run: sudo env "PATH=$PATH" GITHUB_ACTIONS=true "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make "$TARGET" "SHORT=$SHORT"
       - name: Keep the logs
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.target }}
           path: |

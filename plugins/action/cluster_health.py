@@ -2,8 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-from __future__ import annotations
-
 import time
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
@@ -67,7 +65,7 @@ class ActionModule(DirectAction):
         host = (task_vars or {}).get("inventory_hostname", self._play_context.remote_addr)
         try:
             end = time.monotonic() + health_wait.remaining_timeout(parameters)
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             return {"failed": True, "msg": f"The earlier samples of {host} can't be read."}
         interval, stable_for = parameters["interval"], parameters["stable_for"]
         wanted = max(SLICE, min(FIRST_SLICE, stable_for + 2 * interval))
@@ -95,7 +93,7 @@ class ActionModule(DirectAction):
                     state = check_stability(watch.add(sampled), stable_for)
                     if state["reached"]:
                         break
-            except (AttributeError, KeyError, TypeError, ValueError):
+            except AttributeError, KeyError, TypeError, ValueError:
                 return {"failed": True, "msg": f"{host} answered with samples that can't be read."}
             display.display(progress_line(host, state, stable_for))
             if state["reached"] or time.monotonic() >= end:

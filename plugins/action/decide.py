@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide how a run continues. Documented in the module of the same name."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import time
@@ -14,7 +12,6 @@ from ..module_utils._cluster.view import View
 from ..plugin_utils._base import _changes, _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
-from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._diagnosis import _cluster_state
 from ..plugin_utils._observation import _rare_heartbeats
 from ..plugin_utils._report._run_types import RunSetup
@@ -46,8 +43,8 @@ class ActionModule(_task_context.RunAction):
             "leaders": lambda: self._leaders(state, task_vars),
             "pause": lambda: self._pause(state),
             "leases": lambda: self._leases(state, task_vars),
-            "hosts_edit": lambda: as_data(_preparation.hosts_edit(state)),
-            "preparation": lambda: {"nodes": as_data(_preparation.nodes(state))},
+            "hosts_edit": lambda: _preparation.hosts_edit(state),
+            "preparation": lambda: {"nodes": _preparation.nodes(state)},
             "wave": lambda: _waves.next_wave(state, time.time(), self._task.check_mode),
             "cordons": lambda: {"nodes": _cordon.ending(state)},
             "soak": lambda: _soak.before_wave(state, time.time()),
@@ -55,11 +52,11 @@ class ActionModule(_task_context.RunAction):
             "revert": lambda: {"waves": _soak.reverting_waves(state)},
             "end": lambda: self._end(state),
             "sharing": lambda: self._sharing(state, task_vars),
-            "mac": lambda: as_data(_mac_outcome.turn(state, bool(_finalize.failures(state)) or state.wait_is_stopped)),
-            "mac_handover": lambda: as_data(_mac_outcome.handover_turn(state)),
+            "mac": lambda: _mac_outcome.turn(state, bool(_finalize.failures(state)) or state.wait_is_stopped),
+            "mac_handover": lambda: _mac_outcome.handover_turn(state),
             "mac_role": lambda: {"refused": _waves.mac_failure(state)},
-            "mac_confirmation": lambda: as_data(_mac_outcome.confirmation(state)),
-            "models": lambda: as_data(_model_copies.turn(state, _finalize.refusal(state))),
+            "mac_confirmation": lambda: _mac_outcome.confirmation(state),
+            "models": lambda: _model_copies.turn(state, _finalize.refusal(state)),
             "purge": lambda: {"nodes": _fulfilment.uninstalled_nodes(state)},
             "paused": lambda: self._count_voters(state, "paused", task_vars["hostvars"]),
             "resumed": lambda: self._count_voters(state, "resumed", task_vars["hostvars"]),
@@ -189,7 +186,7 @@ class ActionModule(_task_context.RunAction):
         digest = hashlib.sha256(content).hexdigest()
         # In check mode, the edit has only been predicted.
         text = state.hosts_edit.get("content") if state.is_check_mode else None
-        return {"files": as_data(_hosts_file_sharing.requests(state, text or content.decode(), digest, modified))}
+        return {"files": _hosts_file_sharing.requests(state, text or content.decode(), digest, modified)}
 
     def _end(self, state: RunState) -> ActionResult:
         """Decide what to wait for, verify and clean up at the end of the run."""

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Evaluate the cluster and produce the run plan. Documented in the module of the same name."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os
@@ -16,7 +14,6 @@ from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._command import NO_COMMAND, required_step
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
-from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._diagnosis import _activity
 from ..plugin_utils._hosts_file import _spelling
 from ..plugin_utils._node_files import _checkout_update, _source_release
@@ -88,7 +85,7 @@ def _stages(state: RunState, run_plan: RunPlan, plan_lines: t.Sequence[str]) -> 
     """Return what the playbook needs to skip its stages: the hosts that work, and whether only the report is due."""
     has_last_steps = run_plan.get("macs") or run_plan.get("model_fetch") or state.request.task in ("setup", "uninstall")
     return {
-        "at_work": as_data(run_plan["at_work"]) if run_plan["act"] else [],
+        "at_work": run_plan["at_work"] if run_plan["act"] else [],
         "is_idle": not (run_plan["act"] or has_last_steps or plan_lines),
     }
 
@@ -110,7 +107,7 @@ class ActionModule(_task_context.RunAction):
                 run_plan["required_step"] = required_step(exc.advice, NO_COMMAND)
             if state.only_restarts_macs:
                 run_plan["selected"] = []
-            return {**as_data(run_plan), **_stages(state, run_plan, []), "failed": True, "msg": str(exc)}
+            return {**run_plan, **_stages(state, run_plan, []), "failed": True, "msg": str(exc)}
 
     def _members_and_voters(self, state: RunState, task_vars: Variables) -> tuple[list[str], list[str]]:
         """Return the nodes for the report of a failed evaluation. It includes those that `p2p_gone` did not remove."""
@@ -140,7 +137,7 @@ class ActionModule(_task_context.RunAction):
             **_stages(state, run_plan, lines),
         }
         # The result contains text from the operator's file, which must not be rendered as a template.
-        return {**as_data(run_plan), **output, "changed": False, "_ansible_verbose_override": True}
+        return {**run_plan, **output, "changed": False, "_ansible_verbose_override": True}
 
 
 class _Check:

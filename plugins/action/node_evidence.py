@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Save a node's evidence on the controller. Documented in the module of the same name."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

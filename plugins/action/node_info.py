@@ -2,8 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-from __future__ import annotations
-
 import json
 import re
 import time
@@ -47,8 +45,8 @@ class ActionModule(ActionBase):
             result["observation_invalid"] = str(exc)
             result["observation_timed_out"] = isinstance(exc, TimeLimitExceeded)
         # Without this fact, every task would search for the interpreter again.
-        interpreter = str(getattr(self, "_discovered_interpreter", "") or "")
-        key = getattr(self, "_discovered_interpreter_key", None)
+        interpreter = str(self._discovered_interpreter or "")
+        key = self._discovered_interpreter_key
         if key and _INTERPRETER.match(interpreter):
             result["ansible_facts"] = {key: interpreter}
         return result
@@ -71,9 +69,9 @@ class ActionModule(ActionBase):
         """Return the options of the module for this node."""
         return dict(self._task.args)
 
-    def _parse_returned_data(self, res: ActionResult, *profile: str) -> object:
+    def _parse_returned_data(self, res: ActionResult, profile: str) -> object:
         # ansible-core processes warnings and facts in the output before an action gets the response.
-        return super()._parse_returned_data({**res, "stdout": module_output(res)}, *profile)
+        return super()._parse_returned_data({**res, "stdout": module_output(res)}, profile)
 
 
 def module_output(res: ActionResult) -> str:

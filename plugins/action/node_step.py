@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run a step for one node. Documented in the module of the same name."""
 
-from __future__ import annotations
-
 from ..plugin_utils._node_files import _node_code
 from ..plugin_utils._run.steps import _await_jobs, _confirm, _fetch_models, _prepare, _restart, _revert
 from ..plugin_utils._run.steps._dispatch import StepAction

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Observe a node for a run. Documented in the module of the same name."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..module_utils._generation.restored_state import Retained

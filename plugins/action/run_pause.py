@@ -2,8 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-from __future__ import annotations
-
 from ..module_utils._cluster import pause
 from ..plugin_utils._base._module_action import ActionResult, Arguments, ModuleAction, Variables
 

@@ -5,6 +5,11 @@
 
 from __future__ import annotations
 
+from ..plugin_utils._run.inputs import _versions
+
+# With another inventory plugin, Ansible may load this file first.
+_versions.require()
+
 from ..plugin_utils._run.steps import (
     _begin,
     _bundle,

@@ -105,16 +105,23 @@ from ansible.plugins.inventory import BaseInventoryPlugin, Constructable
 from ansible.plugins.loader import inventory_loader
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
-from ..module_utils._node import address as addresses
-from ..plugin_utils._base import _macos, _providers, _regular_file, _settings
-from ..plugin_utils._base._host import Host
-from ..plugin_utils._base._name_matching import NameMatcher
-from ..plugin_utils._base._ssh import NOT_INTERACTIVE
-from ..plugin_utils._base._template_safety import STRINGS_ARE_TEMPLATES, as_data
-from ..plugin_utils._hosts_file import _file_findings, _host_entry, _parser, _yaml_tree
-from ..plugin_utils._hosts_file._types import Cluster
 from ..plugin_utils._report import _reports_directory
 from ..plugin_utils._run.execute import _exit_alert
+from ..plugin_utils._run.inputs import _versions
+
+# This plugin arms the alert of a scheduled check, so it must load even if the rest of the collection does not.
+IMPORT_ERROR: Exception | None = None
+try:
+    if _versions.problem() is None:
+        from ..module_utils._node import address as addresses
+        from ..plugin_utils._base import _macos, _providers, _regular_file, _settings
+        from ..plugin_utils._base._host import Host
+        from ..plugin_utils._base._name_matching import NameMatcher
+        from ..plugin_utils._base._ssh import NOT_INTERACTIVE
+        from ..plugin_utils._hosts_file import _file_findings, _host_entry, _parser, _yaml_tree
+        from ..plugin_utils._hosts_file._types import Cluster
+except Exception as exc:
+    IMPORT_ERROR = exc
 
 # No other keys of an agent are offered.
 ONLY_GIVEN_KEY = ["-o", "IdentitiesOnly=yes"]
@@ -122,7 +129,7 @@ ONLY_GIVEN_KEY = ["-o", "IdentitiesOnly=yes"]
 ACCEPT_NEW_HOSTS = ["-o", "StrictHostKeyChecking=accept-new"]
 CLUSTER_GROUPS = ("p2p", "p2p_excluded", "p2p_voters", "p2p_gpu", "p2p_nat", "p2p_relays")
 
-Hosts = t.Mapping[str, Host]
+Hosts = t.Mapping[str, "Host"]
 
 
 # The variables of a host, and what they hold of its entry.
@@ -333,11 +340,17 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
 
     def parse(self, inventory: object, loader: object, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path, cache)
+        if _exit_alert.is_diagnose_run():
+            self._alert_unless_reported(path)
+        _versions.require()
+        if IMPORT_ERROR:
+            raise SystemExit(
+                f"Nothing was changed. The collection can't be loaded: {type(IMPORT_ERROR).__name__}: {IMPORT_ERROR}\n"
+                "Install the collection or its environment again."
+            )
         if not (_is_configuration(path) or _is_hosts_file(path)):
             self._parse_other(inventory, loader, path, cache)
             return
-        if _exit_alert.is_diagnose_run():
-            self._alert_unless_reported(path)
         try:
             self._read(path)
         except HostsFileError:
@@ -436,13 +449,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         relays = frozenset(relay for host in cluster["hosts"].values() for relay in host["relays"])
         for name, host in cluster["hosts"].items():
             connection = connection_variables(cluster["hosts"], name, address)
-            variables = as_data({**connection, **host_variables(host)})
-            options = ssh_options(connection)
-            if not STRINGS_ARE_TEMPLATES:
-                options = {key: ansible.template.trust_as_template(value) for key, value in options.items()}
-            # These are not from the file, so they are not marked as data. In an inventory's JSON, marked text is a
-            # mapping, which other programs may not understand.
-            variables.update(options)
+            variables = {**connection, **host_variables(host)}
+            # Only these are templates. Text from the file is never rendered.
+            for key, value in ssh_options(connection).items():
+                variables[key] = ansible.template.trust_as_template(value)
             for group in groups_of(host, relays):
                 inventory.add_host(name, group=inventory.add_group(self._sanitize_group_name(group)))
             entity = inventory.hosts[name]

@@ -36,6 +36,11 @@ import typing as t
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 
+from ..plugin_utils._run.inputs import _versions
+
+# With another inventory plugin, Ansible may load this file first.
+_versions.require()
+
 from ..plugin_utils._base import _booleans
 from ..plugin_utils._run.inputs import _command_line, _tags
 

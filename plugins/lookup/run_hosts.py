@@ -34,8 +34,13 @@ import typing as t
 
 from ansible.plugins.lookup import LookupBase
 
+from ..plugin_utils._run.inputs import _versions
+
+# With another inventory plugin, Ansible may load this file first.
+_versions.require()
+
 from ..plugin_utils._run._state import LIMITED_TO
-from ..plugin_utils._run.inputs import _command_line, _limit
+from ..plugin_utils._run.inputs import _invocation, _limit
 
 PATTERN = "p2p"
 
@@ -51,6 +56,6 @@ class LookupModule(LookupBase):
         selected = [host.name for host in inventory.get_hosts("all", ignore_restrictions=True)]
         # This comes first, because it keeps the run from changing the nodes that join the plays.
         inventory.groups["all"].set_variable(LIMITED_TO, selected)
-        if _limit.is_task_on_macs(_command_line.playbook_names(), selected, inventory.get_groups_dict()):
+        if _limit.is_task_on_macs(_invocation.playbook_names(), selected, inventory.get_groups_dict()):
             inventory.subset("p2p")
         return [PATTERN]

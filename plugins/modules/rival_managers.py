@@ -142,9 +142,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausin
 KINDS = ["cron", "file", "unit", "process"]
 START_SCRIPT = "/etc/ringrift/start"
 State = t.Literal["disabled", "paused", "resumed", "restored"]
-Manager = t.Union[watchdog_detection.Watchdog, watchdog_detection.WatchdogRecord]
+Manager = watchdog_detection.Watchdog | watchdog_detection.WatchdogRecord
 # The manager, the call that changes it, and its state before.
-Change = t.Tuple[Manager, t.Callable[[], object], str]
+Change = tuple[Manager, t.Callable[[], object], str]
 
 
 def faults(params: dict[str, t.Any]) -> list[str]:

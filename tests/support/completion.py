@@ -69,7 +69,7 @@ def complete(record: t.Callable[..., _Record], partial: Partial | None) -> _Reco
     return t.cast(_Record, completed)
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _required(record: t.Any) -> dict[str, t.Any]:
     # `__required_keys__` overlooks NotRequired in an annotation that is evaluated late.
     required = {key for key in record.__required_keys__ if "NotRequired[" not in str(record.__annotations__[key])}

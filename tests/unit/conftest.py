@@ -25,10 +25,6 @@ MARKED = {
     "controller": """plugins/plugin_utils/base plugins/plugin_utils/diagnosis plugins/plugin_utils/hosts_file
         plugins/plugin_utils/plan plugins/plugin_utils/report plugins/plugin_utils/run
         plugins/test_macos_controller.py mac""",
-    "core": """plugins/action plugins/callback plugins/inventory plugins/modules released roles mac/test_playbooks.py
-        attack/test_planted_secrets.py cluster/test_cluster_health.py cluster/test_restart_lease.py
-        plugins/plugin_utils/hosts_file/test_parser.py plugins/plugin_utils/node_files/test_original_startup.py
-        plugins/plugin_utils/report/test_alerts.py""",
     "attack": """attack plugins/action locks/test_lock_guard.py plugins/module_utils/generation/test_attacked.py
         plugins/module_utils/generation/test_killed.py plugins/modules/test_node_config_shows.py
         plugins/plugin_utils/observation/test_validation.py""",
@@ -56,7 +52,7 @@ def _dials_nobody_outside():
     assert _dialled == before, "something dialled an address outside loopback"
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _markers_of(path):
     return [marker for marker, paths in MARKED_PATHS.items() if not paths.isdisjoint((path, *path.parents))]
 

@@ -19,7 +19,7 @@ from pathlib import Path
 
 COLLECTION = "ansible_collections.ringrift.p2p"
 COLLECTIONS_PATH = Path(__file__).resolve().parents[2] / "playbooks" / "collections"
-# Python 3.8 reads no newer one.
+# Python 3.10 reads no newer one.
 PICKLE_PROTOCOL = 5
 
 

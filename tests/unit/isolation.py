@@ -58,7 +58,7 @@ def isolated() -> list[str]:
 
 
 def as_user(uid: int, groups: t.Sequence[int] = ()) -> t.Callable[[], None]:
-    """Return the `preexec_fn` that starts a process as another user. In Python 3.8, `Popen` has no option for that."""
+    """Return the `preexec_fn` that starts a process as another user."""
 
     def switch() -> None:
         os.setgroups(groups)

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs `stabilize --check --diff` on simulated nodes, to show that this machine works as a controller."""
 
-from __future__ import annotations
-
 import json
 import pathlib
 import sys

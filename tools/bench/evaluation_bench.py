@@ -9,8 +9,6 @@ Run from the checkout: ``python tools/bench/evaluation_bench.py [--nodes 20]``. 
 and exits with 1 if a case exceeds the bound.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import importlib

@@ -8,8 +8,6 @@ connection is a stub, which answers `node_info` with the node's observation, a m
 (`MODULE` of all, `MODULE HOST` of one), and anything else as if nothing changed.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib

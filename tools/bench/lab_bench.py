@@ -8,8 +8,6 @@ Run it as root. Each checkout and each size gets a new lab, which is removed aft
 before it are printed, the other labs are still measured, and the exit status is 1.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

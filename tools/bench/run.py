@@ -10,8 +10,6 @@ A benchmark prints its figures as JSON objects, and ends with another status tha
 first paragraph of its docstring says what it measures.
 """
 
-from __future__ import annotations
-
 import argparse
 import ast
 import datetime
@@ -132,7 +130,7 @@ def main() -> int:
     for name in options.names or files:
         where, what = machine(), commit()
         results.append(measure(name, files[name], words[1:] if has_options else []))
-        today = f"{datetime.datetime.now(datetime.timezone.utc):%Y-%m-%d}"
+        today = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%d}"
         print(measured.section(measurement(results[-1], files[name], where, what, today)))
     return int(any(result.status for result in results))
 

@@ -7,8 +7,6 @@ The lab has eight nodes with the stand-in for RingRift's orchestrator. Each run 
 Run from the checkout, as root: ``python tools/bench/runs_bench.py``. For any other lab, use ``split_run.py``.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -10,8 +10,6 @@ wait for heartbeats, for followers to adopt a leader, and for a stable cluster. 
 inventory. `--checkout` measures another release. `--tasks` also lists the slowest tasks.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import json

@@ -9,8 +9,6 @@ shows a minimum number of successes, so a run that did nothing can't look like o
 skipped for lack of privileges.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re
@@ -169,6 +167,11 @@ def failures(log: str) -> list[str]:
     return [line[:300] for line in FAILURE.findall(COLOUR.sub("", log))][-SHOWN_FAILURES:]
 
 
+def not_run(log: str) -> list[str]:
+    """Return the tests that a part could not run on this machine, each with its reason."""
+    return re.findall(r"^NOT RUN: (.+)$", log, re.MULTILINE)
+
+
 def summary(selection: Run, results: dict[str, tuple[bool, float]], seconds: float) -> tuple[list[str], bool]:
     """Return the closing lines, and whether every part ran and passed."""
     lines, good = [f"All parts, {seconds:.0f} s:"], True
@@ -196,6 +199,9 @@ def main(selection: Run) -> int:
     results.update({part.name: run(part) for part in selection.alone})
     lines, good = summary(selection, results, time.monotonic() - begun)
     print("\n" + "\n".join(lines))
+    for part in selection.parts:
+        for reason in not_run(log_of(part).read_text("utf-8", "replace")):
+            print(f"  not run     {reason}")
     for part in selection.parts:
         if part.name in results and not results[part.name][0]:
             print(

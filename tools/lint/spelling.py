@@ -8,8 +8,6 @@ It also checks the options that a plugin reads against that plugin's documentati
 from other programs have no types, so a plugin's word that occurs only once must not be one typo away from another.
 """
 
-from __future__ import annotations
-
 import collections
 import functools
 import pathlib

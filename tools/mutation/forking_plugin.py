@@ -13,8 +13,6 @@ The plugin reads `pending.json`, and appends a verdict for each mutant to `verdi
 - `survived`: anything else, including a mutant that no test reaches, and one that blocks.
 """
 
-from __future__ import annotations
-
 import collections
 import gc
 import json

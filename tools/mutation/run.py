@@ -8,8 +8,6 @@ collection in `.work/mutation/AREA/`, where `survivors.txt` lists the mutants th
 the wrong process or dial the wrong address, so they run in PID and network namespaces of their own.
 """
 
-from __future__ import annotations
-
 import argparse
 import difflib
 import hashlib

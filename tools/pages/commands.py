@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find the shell commands in the documentation, and what would break when a reader pastes one."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from pathlib import Path

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Write the reference of findings from the catalogue, and the table of thresholds from the rules' constants."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`make docs`: writes the pages and schemas of docs/ that are made from the code."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Format the result of a benchmark or a drill as Markdown."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from typing import Any, TypedDict

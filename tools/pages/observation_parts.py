@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The list of an observation's parts in the documentation of the module `node_info`, from their type."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 

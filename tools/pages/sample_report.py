@@ -6,8 +6,6 @@
 Only the nodes' observations are simulated. The findings and the page come from the code that a real run uses.
 """
 
-from __future__ import annotations
-
 import os
 import time
 import zlib

@@ -3,10 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The JSON schemas of `report.json` and `plan.json`, from the types in `_report/_types.py`."""
 
-from __future__ import annotations
-
 import json
-import types
 import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
@@ -35,8 +32,8 @@ def of(kind: t.Any, objects: dict[str, t.Any]) -> dict[str, t.Any]:
     if outer is t.Literal:
         return {"enum": list(inner)}
     if outer is t.Union:
-        return {"enum": [*t.get_args(inner[0]), None]}
-    if outer is types.UnionType:
+        if t.get_origin(inner[0]) is t.Literal:
+            return {"enum": [*t.get_args(inner[0]), None]}
         found = of(inner[0], objects)
         return {**found, "type": [found["type"], "null"]} if "type" in found else {"anyOf": [found, {"type": "null"}]}
     if outer is list:

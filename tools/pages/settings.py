@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Write the reference of settings from the roles' `meta/argument_specs.yml`."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

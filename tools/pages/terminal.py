@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Generate docs/images/terminal.svg: the terminal output for the diagnosis of the sample report."""
 
-from __future__ import annotations
-
 import html
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _screen

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Print a page with only the week of a simulated cluster's HTML report, for the picture in the README."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -7,15 +7,14 @@ With --quick, it runs the form that fits into `make test`.
 
 ansible-test makes virtual environments of its own and puts pip into them with a script that it downloads from a site of
 its makers. Where that script is not in its cache, Python's own ensurepip does the same, and the site is not needed.
-antsibull-nox can't take the place of this and of the matrix: it always runs ansible-test in images that it pulls.
+antsibull-nox can't take the place of this: it always runs ansible-test in images that it pulls.
 """
-
-from __future__ import annotations
 
 import glob
 import os
 import re
 import shutil
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -36,6 +35,21 @@ ONE_PYTHON = ("--python", f"{sys.version_info.major}.{sys.version_info.minor}")
 # These tests take nearly all of the CPU time of a full run, in proportion to the number of files.
 SLOW_TESTS = ("import", "pep8", "pylint")
 RECENT_FILES = 20
+# The test pylint installs one of its packages from there, and not from PyPI.
+PYLINT_HOST = "github.com"
+# With these Pythons, ansible-test only checks the nodes' code. It would check the controller's with 3.13 and 3.14 too.
+NODE_PYTHONS = ("3.10", "3.11", "3.12")
+
+
+def pylint_obstacle():
+    """Return why the test pylint can't be installed, or None. The workflow always runs it."""
+    if os.environ.get("GITHUB_ACTIONS"):
+        return None
+    try:
+        socket.create_connection((PYLINT_HOST, 443), 5).close()
+    except OSError as exc:
+        return f"it installs a package from {PYLINT_HOST}, which can't be reached: {exc}"
+    return None
 
 
 def recent_python_files(root, count):
@@ -50,6 +64,12 @@ def recent_python_files(root, count):
     )
     committed = listed("log", "-z", "--name-only", "--no-renames", "--format=")
     return list(dict.fromkeys(uncommitted + committed))[: max(count, len(uncommitted))]
+
+
+def full_runs():
+    """Return the arguments of the full runs: all tests with this Python, and the nodes' code with the older ones."""
+    older = [version for version in NODE_PYTHONS if shutil.which(f"python{version}", path=search_path())]
+    return [list(ONE_PYTHON), *(["--python", version, "--test=compile", "--test=import"] for version in older)]
 
 
 def quick_runs(recent_files):
@@ -115,8 +135,9 @@ def search_path():
     return os.pathsep.join(
         [
             os.path.dirname(sys.executable),
-            os.environ.get("PATH", os.defpath),
+            # A shim of pyenv in PATH may exist without its version.
             *sorted(glob.glob(f"{pyenv}/versions/*/bin")),
+            os.environ.get("PATH", os.defpath),
         ]
     )
 
@@ -131,7 +152,13 @@ def main(words):
         *(["--color", "no"] if not sys.stdout.isatty() else []),
     ]
     environment = {**os.environ, "PATH": search_path()}
-    runs = quick_runs(recent_python_files(ROOT, RECENT_FILES)) if words == ["--quick"] else [words]
+    runs = [words] if words else full_runs()
+    if words == ["--quick"]:
+        runs = quick_runs(recent_python_files(ROOT, RECENT_FILES))
+    obstacle = pylint_obstacle()
+    if obstacle:
+        print(f"NOT RUN: the sanity test pylint, because {obstacle}", flush=True)
+        command.append("--skip-test=pylint")
     return max(subprocess.run([*command, *run], cwd=COPY, env=environment, check=False).returncode for run in runs)
 
 

@@ -45,7 +45,7 @@ _UPSTREAM_IDENTITY_PATH = "/status/parallelism"
 _REFUSAL_ERRNOS = (errno.ECONNREFUSED, errno.EHOSTUNREACH, errno.ENETUNREACH)
 
 # A response is `(HTTP status, body, error)`.
-HttpResponse = t.Tuple[t.Optional[int], t.Optional[Json], t.Optional[str]]
+HttpResponse = tuple[int | None, Json | None, str | None]
 # This maps each node to its `host:port` addresses.
 Endpoints = t.Mapping[str, t.Sequence[str]]
 
@@ -128,7 +128,7 @@ class _TimedSocket(io.RawIOBase):
 def _remaining_seconds(deadline: float) -> float:
     remaining = deadline - time.monotonic()
     if remaining <= 0:
-        raise socket.timeout("timed out")
+        raise TimeoutError("timed out")
     return remaining
 
 
@@ -153,7 +153,7 @@ def _resolve(host: str, port: int, deadline: float) -> list[t.Any]:
     thread = threading.Thread(target=look_up, daemon=True)
     thread.start()
     thread.join(_remaining_seconds(deadline))
-    outcome = results[0] if results else socket.timeout("the name lookup timed out")
+    outcome = results[0] if results else TimeoutError("the name lookup timed out")
     if isinstance(outcome, OSError):
         raise outcome
     return t.cast("list[t.Any]", outcome)
@@ -220,8 +220,7 @@ def _rejected(address: str, status: int | None, body: Json | None, detail: str, 
 
 
 def _kind_of(error: Exception) -> ErrorKind:
-    # Before Python 3.10, a socket's own timeout is no TimeoutError.
-    if isinstance(error, (socket.timeout, TimeoutError)):
+    if isinstance(error, TimeoutError):
         return "timed_out"
     return "port_closed" if isinstance(error, ConnectionRefusedError) else "other"
 

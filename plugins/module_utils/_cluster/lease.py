@@ -43,7 +43,7 @@ class Clock(t.TypedDict):
 
 
 # The keys of a `Holder` from a file or a module's options. Any of them may be missing or have another type.
-HolderFields = t.Union[Holder, t.Mapping[str, object]]
+HolderFields = Holder | t.Mapping[str, object]
 
 
 class Lease(t.TypedDict, total=False):

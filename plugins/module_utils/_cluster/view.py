@@ -18,7 +18,7 @@ from datetime import datetime, timezone
 
 from .heartbeats import MAX_CLOCK_SKEW, RECENT_HEARTBEAT_SECONDS, HeartbeatTracker
 
-Json = t.Dict[str, t.Any]
+Json = dict[str, t.Any]
 # Why a request has failed. Decisions read this, and never the message. Beside a message, None means unknown.
 # `port_closed` is a refusal by the machine, and `server_error` is an HTTP status of 500 or more.
 ErrorKind = t.Literal["timed_out", "port_closed", "server_error", "other"]
@@ -119,10 +119,10 @@ LEADER_STABLE_SECONDS = 35.0
 MAX_LEADER_GAP = 20.0
 
 # The role and leader that a node reports.
-Leadership = t.Tuple[t.Optional[Role], t.Optional[str]]
+Leadership = tuple[Role | None, str | None]
 
 # The view of each node, or None for a node that was queried and did not respond.
-Views = t.Mapping[str, t.Optional[View]]
+Views = t.Mapping[str, View | None]
 
 
 class Quorum(t.TypedDict):

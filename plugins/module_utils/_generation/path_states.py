@@ -57,7 +57,7 @@ class Diff(t.TypedDict):
 
 
 # This maps each path to its state.
-PathStates = t.Dict[str, PathState]
+PathStates = dict[str, PathState]
 
 HOSTS_FILE_SUFFIX = "/config/distributed_hosts.yaml"
 ABSENT: PathState = {"kind": "absent"}

@@ -90,7 +90,7 @@ class Stage:
 
     def read(self) -> StagedGeneration | None:
         """Return the staged generation, if there is one."""
-        return t.cast(t.Optional[StagedGeneration], _read_record(self._path))
+        return t.cast(StagedGeneration | None, _read_record(self._path))
 
     def write(self, staged: StagedGeneration) -> None:
         """Stage a generation in place of any other."""
@@ -103,7 +103,7 @@ class Stage:
     def last_run(self) -> str | None:
         """Return the run whose generation is staged or was withdrawn, unless files have changed since."""
         with contextlib.suppress(FileNotFoundError, NotADirectoryError, ValueError, KeyError, TypeError):
-            return t.cast(t.Optional[str], json.loads(files.read(self._path, MAX_FILE_SIZE))["arguments"]["run"])
+            return t.cast(str | None, json.loads(files.read(self._path, MAX_FILE_SIZE))["arguments"]["run"])
         return None
 
     def discard(self) -> None:
@@ -123,7 +123,7 @@ class LastGood:
         """Return the generation that this copy stands in for, or None if there is no copy."""
         if not os.path.exists(os.path.join(self.folder, START)):
             return None
-        return t.cast(t.Optional[Pending], _read_record(os.path.join(self.folder, _RECORD)))
+        return t.cast(Pending | None, _read_record(os.path.join(self.folder, _RECORD)))
 
     def set_pending(self, pending: Pending) -> None:
         """Record the generation that this copy stands in for."""

@@ -8,7 +8,14 @@ Ansible calls this kind of file a JSONARGS module, and replaces the marker at it
 
 import sys
 
+# The oldest Python that the nodes' code supports. This file must still compile on older ones, to refuse them.
+MINIMUM_PYTHON = (3, 10)
+MINIMUM_PYTHON_TEXT = ".".join(map(str, MINIMUM_PYTHON))
+
 if __name__ == "__main__":
+    if sys.version_info < MINIMUM_PYTHON:
+        version = sys.version.split()[0]
+        raise SystemExit(f"ringrift.p2p requires Python {MINIMUM_PYTHON_TEXT}, but {sys.executable} is {version}")
     # The script's folder may belong to a user while this runs as root, so nothing may be imported from it.
     del sys.path[0]
 

@@ -52,7 +52,7 @@ class EvidenceFile(t.NamedTuple):
 
 
 # This maps a part to the reason why it is missing or incomplete.
-MissingParts = t.Dict[str, str]
+MissingParts = dict[str, str]
 
 
 def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:

@@ -91,7 +91,13 @@ for name in sys.argv[1:]:
         import importlib.metadata
         for spelling in (name, name.replace("-", "_")):
             for distribution in importlib.metadata.distributions(name=spelling, path=search):
-                found.setdefault(name, distribution.version)
+                try:
+                    version = distribution.version
+                except Exception:
+                    # This remains of a package that was not removed completely.
+                    continue
+                if version:
+                    found.setdefault(name, version)
 try:
     folder = find_spec("torch").submodule_search_locations[0]
     with open(folder + "/version.py") as stream:

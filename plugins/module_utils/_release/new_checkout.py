@@ -34,7 +34,16 @@ _INCLUDE = re.compile(r"\s*(?:-r\s*|--requirement[\s=]+)([^\s#]+)")
 _VERSIONS = """
 import importlib.metadata, importlib.util, json
 names = filter(importlib.util.find_spec, ("torch", "torchvision", "packaging", "pkg_resources"))
-print(json.dumps({name: next((d.version for d in importlib.metadata.distributions(name=name)), "0") for name in names}))
+def version(name):
+    for distribution in importlib.metadata.distributions(name=name):
+        try:
+            if distribution.version:
+                return distribution.version
+        except Exception:
+            # This remains of a package that was not removed completely.
+            continue
+    return "0"
+print(json.dumps({name: version(name) for name in names}))
 """
 _SEES_CUDA = (
     "import sys, torch\n"

@@ -17,7 +17,7 @@ DEFAULT_BUILD = "cu128"
 INDEXES = "https://download.pytorch.org/whl"
 INDEX = f"{INDEXES}/{DEFAULT_BUILD}"
 
-Version = t.Tuple[int, ...]
+Version = tuple[int, ...]
 
 # This maps a major version of CUDA to the oldest driver that supports it.
 MINIMUM_DRIVER = {11: 450, 12: 525, 13: 580}

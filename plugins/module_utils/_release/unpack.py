@@ -43,9 +43,10 @@ def unpack(archive: str, sha256: str, root: str, release: str, owner: Actor, sha
                 # A name with a dot is taken to be a file.
                 if "." not in posixpath.basename(path):
                     files.make_folders(os.path.join(root, path), owner=owner)
-            with _open_releases_folder(root, owner) as releases_folder, _staging_folder(
-                releases_folder, release, owner
-            ) as (temporary, folder):
+            with (
+                _open_releases_folder(root, owner) as releases_folder,
+                _staging_folder(releases_folder, release, owner) as (temporary, folder),
+            ):
                 _extract(tar, members, folder, shared)
                 _check_name(folder, release)
                 _sync_tree(folder)

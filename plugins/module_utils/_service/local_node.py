@@ -28,7 +28,7 @@ from .systemd import Systemd
 from .voters import Clock, Web
 from .watchdogs import Watchdogs
 
-Manager = t.Union[Systemd, OnStart, Supervisord]
+Manager = Systemd | OnStart | Supervisord
 # What a call on the node may raise. TimeoutError is an OSError.
 NODE_ERRORS = (ServiceError, WatchdogError, GenerationError, OSError)
 

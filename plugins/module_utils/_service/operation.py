@@ -278,7 +278,7 @@ def summary(result: ServiceResult, stop: bool, start: bool, waited_for_jobs: boo
     """Describe what the operation did, or would do in check mode."""
     verb = "restarted" if stop and start else "started" if start else "stopped"
     steps = (("stopped", "stopped_after"), ("responded", "started_after"), ("joined", "joined_after"))
-    seconds = t.cast(t.Mapping[str, t.Optional[float]], result)
+    seconds = t.cast(t.Mapping[str, float | None], result)
     times = ", ".join(f"{word} after {seconds[key]:.0f} s" for word, key in steps if seconds[key] is not None)
     text = f"{verb} the orchestrator"
     if times:

@@ -74,13 +74,13 @@ class OriginalStartup:
 
         This is the last resort if `launch` fails. It needs no helper program, so it has no timeout either.
         """
-
-        def become_user() -> None:
-            if os.geteuid() == 0:
-                os.setgroups(orchestrator["groups"])
-                os.setgid(orchestrator["gid"])
-                os.setuid(orchestrator["uid"])
-
+        identity: dict[str, t.Any] = {}
+        if os.geteuid() == 0:
+            identity = {
+                "user": orchestrator["uid"],
+                "group": orchestrator["gid"],
+                "extra_groups": orchestrator["groups"],
+            }
         try:
             subprocess.Popen(
                 launch.arguments(orchestrator),
@@ -90,10 +90,9 @@ class OriginalStartup:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 start_new_session=True,
-                # Python 3.8 has no other way to change the user.
-                preexec_fn=become_user,
+                **identity,
             )
-        except subprocess.SubprocessError as error:
+        except (ValueError, OverflowError) as error:
             raise OSError(errno.EPERM, f"it can't run as user {orchestrator['uid']}") from error
 
     def launch(self, orchestrator: launch.Launch) -> None:

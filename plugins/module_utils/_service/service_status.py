@@ -72,7 +72,7 @@ class Service(t.TypedDict):
 
 
 # What supervisord reports about a program's process.
-ProcessInfo = t.Dict[str, t.Any]
+ProcessInfo = dict[str, t.Any]
 
 
 def unknown_service(manager: t.Literal["systemd", "on_start", "supervisord", "none"], name: str) -> Service:

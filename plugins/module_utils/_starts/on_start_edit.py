@@ -47,7 +47,7 @@ _PREPARATION = re.compile(
 )
 
 # An edit is the start and end offset of a part of the text, and its replacement.
-Edit = t.Tuple[int, int, str]
+Edit = tuple[int, int, str]
 
 
 class EditedScript(t.NamedTuple):

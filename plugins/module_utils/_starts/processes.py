@@ -54,7 +54,7 @@ class Process(PublicProcess):
 
 
 # An orchestrator, followed by its children that are orchestrators, too.
-Family = t.List[Process]
+Family = list[Process]
 
 
 class Refused(t.TypedDict):

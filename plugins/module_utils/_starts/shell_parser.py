@@ -18,7 +18,7 @@ import typing as t
 from .environment_files import ASSIGNMENT, parse_dotenv
 
 # This function returns the text of a file, or None.
-ReadFile = t.Callable[[str], t.Optional[str]]
+ReadFile = t.Callable[[str], str | None]
 
 # This matches parentheses with nested parentheses and quotes, up to four levels deep.
 _NESTED = "(?!)"
@@ -76,7 +76,7 @@ def _compiled_for(text: str, pattern: str) -> re.Pattern[str]:
     return _compiled(pattern, bool(_OPENS_NESTING.search(text)))
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _compiled(pattern: str, with_nesting: bool) -> re.Pattern[str]:
     return re.compile(pattern if with_nesting else pattern.replace(_NESTED, _FLAT).replace(_QUOTED, _FLAT_QUOTED))
 

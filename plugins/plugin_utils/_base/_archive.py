@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Pack files into an archive."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import tarfile

@@ -7,8 +7,6 @@ A module that changes something returns `done`, which lists what it did or would
 pure.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._node.changes import Change, from_kinds, kinds_of

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A command that the operator is advised to run, with its effect."""
 
-from __future__ import annotations
-
 import json
 import typing as t
 

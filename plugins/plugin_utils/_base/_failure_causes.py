@@ -6,12 +6,11 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import typing as t
 
+from ...module_utils._observation.bootstrap import MINIMUM_PYTHON_TEXT
 from ._command import Command
 
 
@@ -52,7 +51,7 @@ _URL = r"https?://(?!(www\.)?openssh\.(com|org))[^\s'\"]+"
 _OLD_PYTHON = _cause(
     r"future feature annotations is not defined|minimum of python version|requires python|python 2",
     "the node's Python is too old",
-    "Install Python 3.8 or later (3.9 for ansible-core 2.20 or later), and set ansible_python_interpreter to it.",
+    f"Install Python {MINIMUM_PYTHON_TEXT} or later, and set ansible_python_interpreter to it.",
 )
 # The node prints nothing in this case, so the pattern never matches. See `cause_of_launch_error`.
 _NO_SHELL = _cause(
@@ -177,7 +176,7 @@ KNOWN_CAUSES = (
         r"python[\d.]*'?: ((command )?not found|no such file)|no such file or directory: b?'?\S*python|"
         r"interpreter .*not found",
         "there is no Python on the node",
-        "Install Python 3.8 or later, or set ansible_python_interpreter to it.",
+        f"Install Python {MINIMUM_PYTHON_TEXT} or later, or set ansible_python_interpreter to it.",
     ),
     _cause(
         r"deserialization failed|no start of json|could not be parsed as json",
@@ -233,7 +232,7 @@ KNOWN_CAUSES = (
     _ssh_cause(
         r"broken pipe",
         "the node's Python exited before it had read the module",
-        "If it is Python 2, set ansible_python_interpreter to Python 3.8 or later.",
+        f"If it is Python 2, set ansible_python_interpreter to Python {MINIMUM_PYTHON_TEXT} or later.",
     ),
     _ssh_cause(
         r"banner exchange",

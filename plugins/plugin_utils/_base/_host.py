@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The type of a host in the hosts file."""
 
-from __future__ import annotations
-
 import typing as t
 
 ProviderName = t.Literal["lambda", "vast", "hetzner", "nebius", "vultr", "runpod", "aws", "mac", "local", "other"]

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Control one of this user's launchd agents. Failures raise OSError with the reason that `launchctl` gives."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

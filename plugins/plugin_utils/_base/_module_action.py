@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class for action plugins that run a module on a node and return only its documented keys."""
 
-from __future__ import annotations
-
 import functools
 import importlib
 import json
@@ -17,8 +15,8 @@ from . import _failure_causes, _module_output
 
 # Ansible lets arguments, results and variables hold anything.
 Arguments = t.Mapping[str, t.Any]
-ActionResult = t.Dict[str, t.Any]
-Variables = t.Dict[str, t.Any]
+ActionResult = dict[str, t.Any]
+Variables = dict[str, t.Any]
 _MODULES = "ansible_collections.ringrift.p2p.plugins.modules"
 # The options with patterns of paths on the node, and those with a path on the controller.
 _PATTERN_OPTIONS, _CONTROLLER_PATHS = ("paths",), ("bundle", "destination")
@@ -49,7 +47,7 @@ class ModuleAction(ActionBase):
     """An action that runs the module of the same name, and returns only the keys in the module's `RETURN`.
 
     Without this filter, a compromised node could set variables on the controller or make it print warnings.
-    ansible-core (2.21) processes both before an action gets the result, so the module's raw output is filtered.
+    Ansible processes both before an action gets the result, so the module's raw output is filtered.
     """
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
@@ -80,12 +78,12 @@ class ModuleAction(ActionBase):
         """Return the part of a module's result that may be passed on."""
         return _module_output.filter_result(result, documented_keys(self._task.action.rpartition(".")[2]))
 
-    def _parse_returned_data(self, res: ActionResult, *profile: str) -> object:
+    def _parse_returned_data(self, res: ActionResult, profile: str) -> object:
         output = str(res.get("stdout") or "")
         try:
             filtered = json.dumps(self.filter_result(_module_output.parse_output(output)))
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             error = _failure_causes.error_line(str(res.get("stderr") or "")) or _failure_causes.error_line(output)
             failure = {"failed": True, "msg": f"the module could not be run{error and ': '}{error}"}
             filtered = json.dumps({**failure, "launch_error": error} if error else failure)
-        return super()._parse_returned_data({**res, "stdout": filtered}, *profile)
+        return super()._parse_returned_data({**res, "stdout": filtered}, profile)

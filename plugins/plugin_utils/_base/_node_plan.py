@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The type of one node's part of the plan. `_plan` computes it, and `_node_files` turns it into files."""
 
-from __future__ import annotations
-
 import typing as t
 
 # `overlay` is for nodes that can dial Tailscale addresses, and `outside` for all others.

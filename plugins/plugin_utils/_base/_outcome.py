@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The outcome of a run on one node: all that later decisions and the report know about the work there."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import typing as t

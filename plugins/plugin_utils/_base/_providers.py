@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The table of hosting providers, with the rules that detect them and the defaults that they imply."""
 
-from __future__ import annotations
-
 import fnmatch
 import re
 import typing as t

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the operator's files on the controller."""
 
-from __future__ import annotations
-
 import errno
 import hashlib
 import os

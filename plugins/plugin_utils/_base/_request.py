@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a playbook is asked to do, as one frozen value. A command is printed from it, and is never read back. Pure."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import typing as t

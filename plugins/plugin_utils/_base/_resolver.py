@@ -7,8 +7,6 @@ On macOS, the resolver can crash a forked process such as an Ansible worker, eve
 looked up in a fresh process, and an address not at all.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import sys

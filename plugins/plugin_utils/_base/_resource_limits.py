@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Limit the time and memory that the controller spends on one node."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import resource
@@ -59,6 +57,6 @@ def _resident_bytes() -> int:
     try:
         with open("/proc/self/statm", "rb") as stream:
             return int(stream.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         # macOS has no /proc. It reports the peak instead, in bytes; other systems count KiB.
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)

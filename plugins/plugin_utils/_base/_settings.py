@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 
@@ -27,7 +25,7 @@ TASKS: tuple[Task, ...] = t.get_args(Task)
 # These also change the Mac on which they run.
 MAC_TASKS: tuple[Task, ...] = ("restart", "update", "setup")
 # One role, or {minimum video memory in GB: role}.
-GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
+GpuRole = str | dict[str | float, str]
 
 
 class PinnedSeed(t.TypedDict, total=False):
@@ -178,8 +176,6 @@ _ANSIBLE_OPTIONS = (
     (re.compile(r"(p2p|orchestrator)_(check|preview|test)(_only|_run)?\Z"), "--check --diff", False),
     (re.compile(r"(p2p_)?limit\Z|p2p_(only|hosts?|nodes?|targets?)\Z"), "-l NAME", True),
 )
-# The file that has the webhook URL if `p2p_notify` is true.
-WEBHOOK_URL_FILE = "~/.ringrift_slack_webhook"
 # Variables of the inventory and the role that look like misspelt settings.
 NOT_SETTINGS = ("p2p_provider", "p2p_pauses")
 EMBEDDED_IS_REMOVED = (
@@ -199,7 +195,7 @@ def to_builtin(value: object) -> t.Any:
     for kind in (int, float):
         if isinstance(value, kind):
             return kind(value)
-    # In ansible-core before 2.19, a vaulted value is not a string. Later, strings may have tags.
+    # This decrypts a vaulted value, and drops the tags that Ansible puts on strings.
     return "".join(str(value))
 
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The options of every SSH client that the collection starts."""
 
-from __future__ import annotations
-
 # An operator's SSH configuration may open tmux or a tunnel on each login. SSH then refuses a command, garbles its
 # output, or fails because the operator's own session already has the port.
 NOT_INTERACTIVE = ("-o", "RemoteCommand=none", "-o", "RequestTTY=no", "-o", "ClearAllForwardings=yes")

@@ -6,8 +6,6 @@
 Every key is optional, because a task that is skipped, fails or loses its connection returns only some of them.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.lease import LeaseAction

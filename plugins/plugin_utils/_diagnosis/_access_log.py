@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read stalls and requests for work from the requests that RingRift's orchestrator has logged. Pure."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import typing as t

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What one check hands to the next about the cluster's work, because RingRift's software soon forgets it. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._observation.schema import JobTime

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the commands that read a node's log, install its packages and profile its processes. Pure."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import typing as t

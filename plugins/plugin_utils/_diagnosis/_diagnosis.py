@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Diagnose the cluster: apply the rules to its view, and derive the work from their findings. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._settings import Settings

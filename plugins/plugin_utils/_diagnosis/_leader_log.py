@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Evaluate the log of an unmanaged leader, which a check only has if it runs on that machine. Pure."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import typing as t

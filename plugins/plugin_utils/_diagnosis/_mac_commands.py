@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the commands that change a Mac. They only work on that Mac itself. Pure."""
 
-from __future__ import annotations
-
 import shlex
 
 from .._base import _providers

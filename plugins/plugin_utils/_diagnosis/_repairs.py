@@ -6,8 +6,6 @@
 A working node is never changed just to give it the collection's files. All functions are pure.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import ClusterState
@@ -24,7 +22,7 @@ from ._view import NodeView
 from .node import _config_drift
 
 # The node and the code of a finding.
-Subject = t.Tuple[t.Optional[str], Code]
+Subject = tuple[str | None, Code]
 
 
 def deferred_if_connected(finding: Finding, node: NodeView) -> Finding:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The table of rules. Each takes the view of the cluster, and returns findings."""
 
-from __future__ import annotations
-
 from ._view import Rule
 from .cluster import _hosts_file, _membership, _relays, _seeds, _tokens, _voters
 from .leader import _agreement, _condition, _non_voter, _remote_healers, _revision, _unmanaged

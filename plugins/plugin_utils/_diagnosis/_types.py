@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types of a diagnosis, and of its inputs other than the cluster, its plan and the observations."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import ClusterState, StabilityResult, StateSummary

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The read-only view of the cluster that every rule gets. Pure."""
 
-from __future__ import annotations
-
 import functools
 import typing as t
 

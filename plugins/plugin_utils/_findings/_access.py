@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about nodes that a run cannot check, or has to skip."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._command import Command, PlaybookCommand

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Advice that depends on the circumstances of a finding, and not on its cause."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._command import Command

@@ -7,8 +7,6 @@ A code with one cause gives that cause its own name, such as `STALE_LOCK`. Other
 in `DISK_LOW.full`. Mutes and stored alerts contain these names, so they never change.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from . import _access, _configuration, _leadership, _machine, _network, _service, _supervision, _tailscale, _work

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The codes of findings, and how runs treat all causes of a code. A code is a released name, and never changes."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import typing as t

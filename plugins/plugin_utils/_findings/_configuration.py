@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about the hosts file, and the nodes' files and code."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._command import Command

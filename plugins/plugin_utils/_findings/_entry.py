@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The entry of a cause in the catalogue, and the commands that several entries suggest."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._command import Command, Effect, PlaybookCommand

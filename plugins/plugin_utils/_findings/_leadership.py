@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about the voters and the leader."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._command import Command

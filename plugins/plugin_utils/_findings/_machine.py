@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about a machine's resources and GPUs."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ._entry import DIAGNOSE, RESTART_NODE, Entry, node_command

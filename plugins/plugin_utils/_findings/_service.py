@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about an orchestrator that does not start, respond or stay up."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ._entry import DIAGNOSE, ROLLBACK, SHOW_LOG, UPDATE, Entry, node_command

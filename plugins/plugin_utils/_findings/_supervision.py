@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about what starts, protects and kills orchestrators."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._command import Command

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The causes about Tailscale."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ._entry import DIAGNOSE, STABILIZE_NODE, Entry, node_command

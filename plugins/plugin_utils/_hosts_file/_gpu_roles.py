@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 
@@ -54,7 +52,7 @@ def validate_gpu_role(gpu_role: object) -> list[str]:
     for minimum, role in gpu_role.items():
         try:
             float(minimum)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             errors.append(f"p2p_gpu_role has the key {minimum!r}; expected a number, the minimum video memory in GB")
         if not isinstance(role, str) or not role.strip() or _name_matching.canonical_form(role) == _COORDINATOR:
             errors.append(f"p2p_gpu_role[{minimum!r}] is {role!r}; expected a role other than coordinator")

@@ -7,8 +7,6 @@ The parser provides the position of each value, and only those characters are re
 must differ from the original in exactly the requested keys, or the edit is rejected. All functions are pure.
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import math
@@ -30,9 +28,9 @@ EditedKey = t.Literal[
     "ssh_key", "p2p_voter_lost", "needs_userspace_tailscale",
 ]  # fmt: skip
 # The new values of each host's keys. None removes the key.
-Edits = t.Dict[str, t.Dict[EditedKey, Scalar]]
+Edits = dict[str, dict[EditedKey, Scalar]]
 # The first character to replace, the one after the last, and the replacement.
-Splice = t.Tuple[int, int, str]
+Splice = tuple[int, int, str]
 
 
 class HostsEditError(Exception):

@@ -7,8 +7,6 @@ A *validation error*, such as an invalid port, makes the file unusable. All of t
 *contradiction*, such as a voter that is offline, becomes a finding. All functions are pure.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import re

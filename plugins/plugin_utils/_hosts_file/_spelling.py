@@ -8,8 +8,6 @@ only possibly misspelt is kept. It becomes a finding, or a validation error if a
 machines. All functions are pure.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import re
@@ -135,7 +133,7 @@ def correct_file(content: bytes) -> tuple[bytes, list[Correction]]:
 
 
 # A function that returns the effect of a value under a known key. See `_effect`.
-Effect = t.Callable[[str, str, YamlNode], t.Optional[bool]]
+Effect = t.Callable[[str, str, YamlNode], bool | None]
 
 
 class _SpellingCheck:

@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import getopt
 import re
 import shlex
@@ -42,7 +40,7 @@ def parse(text: str) -> SshCommand | None:
     try:
         words = list(lexer)
         options, operands = getopt.gnu_getopt(words[words[:1] == ["ssh"] :], _OPTIONS)
-    except (ValueError, getopt.GetoptError):
+    except ValueError, getopt.GetoptError:
         return None
     applied, ignored = _split_options(options)
     ports = [port for port in (applied.get("-p"), *operands[1:]) if port is not None]

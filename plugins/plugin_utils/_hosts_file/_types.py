@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The type of a parsed hosts file."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._host import Host

@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import ipaddress

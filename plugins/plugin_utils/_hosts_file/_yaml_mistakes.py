@@ -6,8 +6,6 @@
 The parser only reports where it gave up, which is often several lines after the mistake. All functions are pure.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 

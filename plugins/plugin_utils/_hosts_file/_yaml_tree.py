@@ -7,8 +7,6 @@ The values are those of `yaml.safe_load`, except that all of them can be written
 remain strings, and so do keys that YAML reads as a number, a boolean or null. All functions are pure.
 """
 
-from __future__ import annotations
-
 import codecs
 import dataclasses
 import functools
@@ -25,7 +23,7 @@ MAX_DEPTH = 64
 # With all aliases expanded, a file may have this many values for each one in its text.
 MAX_ALIAS_FACTOR = 100
 
-Scalar = t.Union[str, int, float, bool, None]
+Scalar = str | int | float | bool | None
 Tag = t.Literal["str", "null", "bool", "int", "float", "timestamp", "merge", "value", "map", "seq"]
 
 _TAG = "tag:yaml.org,2002:"
@@ -229,7 +227,7 @@ class _Reader:
         result = YamlNode(node.value, tag, node.value, node.style or "", **self._position(node))
         try:
             value = node.value if tag == "merge" else self.constructor.construct_object(node, deep=True)
-        except (ValueError, LookupError, ArithmeticError, AttributeError, yaml.YAMLError):
+        except ValueError, LookupError, ArithmeticError, AttributeError, yaml.YAMLError:
             if self.text[result.start] == "!":
                 _fail(node, f"{node.value[:40]!r} does not fit the tag !!{tag}; remove the tag", path)
             # It looks like a number or a date but is not one, so it is text.

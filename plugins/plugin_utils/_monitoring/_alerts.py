@@ -7,8 +7,6 @@ A problem is identified by its key: its cause, followed by its node if it has on
 checks and the rule that decides from it. `chat/` has the texts and the stored alerts.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import epoch_seconds

@@ -3,27 +3,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Send notifications, and store the open alerts on the controller (`told.json`, see `_alerts.AlertState`)."""
 
-from __future__ import annotations
-
-import atexit
 import contextlib
 import fcntl
 import json
-import mmap
 import os
-import sys
 import time
 import typing as t
 
 from ...module_utils._node import files
 from .._report import _reports_directory, _snapshot
 from .._report._types import Report
-from . import _alerts, _webhook
+from . import _alerts, _startup_alert, _webhook
 from .chat._terminal import Terminal
 
 STATE_FILE = "told.json"
-# One byte that is shared with Ansible's forked workers. It is set once this run has decided on its notification.
-_HANDLED = mmap.mmap(-1, 1)
 
 
 class NotificationOutcome(t.NamedTuple):
@@ -45,7 +38,7 @@ def notify(
 
     `directory` is the folder of all reports. `result` is the report of the run, or the failure if it has none.
     """
-    mark_handled()
+    _startup_alert.mark_handled()
     with _locked_state(directory, webhook_url) as state:
         if isinstance(result, _alerts.CheckResult):
             check = result
@@ -90,29 +83,6 @@ def ping(url: str, report: Report, message: NotificationOutcome | None) -> Notif
     except OSError as exc:
         return NotificationOutcome(f"heartbeat not sent: {exc}", failed=True)
     return NotificationOutcome("heartbeat sent")
-
-
-def mark_handled() -> None:
-    """Record that this run needs no alert at its exit."""
-    _HANDLED[0] = 1
-
-
-def alert_at_exit(destination: t.Callable[[], tuple[str, str] | None], terminal: Terminal) -> None:
-    """Send an alert when this process exits, unless the run has reached its own notification by then.
-
-    This covers every error that stops Ansible before the report. `destination` returns the folder of the reports and
-    the webhook URL, or None if notifications are off.
-    """
-    process = os.getpid()
-
-    def alert() -> None:
-        target = None if _HANDLED[0] or os.getpid() != process else destination()
-        if target:
-            reason = "Ansible stopped before the report."
-            outcome = notify(*target, _alerts.failed_check(reason), terminal)
-            sys.stderr.write(f"message  {outcome.text}\n")
-
-    atexit.register(alert)
 
 
 @contextlib.contextmanager

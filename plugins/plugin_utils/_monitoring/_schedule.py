@@ -3,15 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the launchd agent or the cron line that runs the scheduled check."""
 
-from __future__ import annotations
-
 import os
 import plistlib
 import re
 import shlex
 import typing as t
 
-from .._base import _booleans
+from .._base import _ansible_warnings, _booleans
 
 LABEL = "ringrift.p2p.check"
 LOG = "p2p-checks.log"
@@ -68,6 +66,7 @@ def command(controller: Controller, notify_option: bool) -> str:
     variables["PATH"] = ":".join(dict.fromkeys(path for path in folders if os.path.isabs(path) and os.path.isdir(path)))
     # Ansible refuses to run without a UTF-8 locale.
     variables["LC_ALL"] = "en_US.UTF-8" if controller.is_mac else "C.UTF-8"
+    variables.update(_ansible_warnings.variables({}))
     words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items()), controller.ansible_playbook]
     words += ["ringrift.p2p.diagnose", *shlex.split(controller.options), *["-e", "p2p_notify=true"] * notify_option]
     return (

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run the scheduled command once, as the scheduler would, and learn from it whether it can check and alert."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read and replace the controller's crontab and launchd agent. Failures raise OSError with the program's reason."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

@@ -20,8 +20,8 @@ import time
 import typing as t
 import urllib.parse
 
+from ...module_utils._ringrift.layout import WEBHOOK_URL_FILE
 from .._base import _booleans, _name_matching, _text
-from .._base._settings import WEBHOOK_URL_FILE
 from . import _webhook_post
 
 # Where RingRift's own scripts look for their webhook URL, in this order.

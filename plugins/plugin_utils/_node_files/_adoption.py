@@ -7,8 +7,6 @@ Any local user can start a process that looks like the orchestrator, or put one 
 give that user the permissions of another one, or the cluster's secrets.
 """
 
-from __future__ import annotations
-
 from ...module_utils._generation import original_command
 from ...module_utils._node import procfs
 from ...module_utils._node.command import SERVICE_NAME

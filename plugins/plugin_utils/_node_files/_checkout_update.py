@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide to which revision the nodes' git checkouts are updated. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._observation.schema import Observation, RemoteRevision

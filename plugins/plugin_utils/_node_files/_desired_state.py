@@ -6,8 +6,6 @@
 This module is pure, except that it reads the collection's roles. `_pending` compares a desired state with the node.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import json
@@ -181,7 +179,7 @@ class DesiredNode:
         # The unit of an earlier release does not start without this file.
         needed = self.systemd and self.observation["written"]["files"].get(_paths.SECRETS)
         if self.secret_environment or needed:
-            environment = t.cast(t.Dict[str, str], self.secret_environment)
+            environment = t.cast(dict[str, str], self.secret_environment)
             entries.append({"path": _paths.SECRETS, "environment": environment, "owner": user})
         return entries
 

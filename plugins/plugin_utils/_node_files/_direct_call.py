@@ -8,8 +8,6 @@ therefore have an entry point in `module_utils`, with a function `run(parameters
 Nothing masks `no_log` values on the node, so a call with such a value runs the module.
 """
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import tempfile

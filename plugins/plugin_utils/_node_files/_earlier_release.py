@@ -7,8 +7,6 @@ Earlier releases wrote different files for the same settings. So the running pro
 the hosts file and the plan require. Everything else is kept until the node is restarted for another reason.
 """
 
-from __future__ import annotations
-
 from ...module_utils._generation import entries
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall

@@ -7,8 +7,6 @@ The members in the hosts file are allowed. Only that file counts, so that no nod
 unreachable.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import typing as t
 

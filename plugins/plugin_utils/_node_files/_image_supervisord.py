@@ -7,8 +7,6 @@ The image's supervisord program is kept. Settings are appended to the file that 
 script. supervisord uses the last value of each setting, so the operator's other settings still apply.
 """
 
-from __future__ import annotations
-
 import functools
 import shlex
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compute what a run does on a node before it writes files: install code, and clear stale locks."""
 
-from __future__ import annotations
-
 from ...module_utils._observation.schema import Observation
 from . import _paths
 from ._source_tree import PackedRelease

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Recognize and correct what earlier releases have left on a node."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._generation import original_command

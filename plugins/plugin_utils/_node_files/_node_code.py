@@ -7,8 +7,6 @@ The packages consist of the same files that the modules use, so all of them make
 always produce the same bytes.
 """
 
-from __future__ import annotations
-
 import base64
 import functools
 import io
@@ -33,7 +31,7 @@ raise SystemExit({2}.main())
 """
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def package() -> t.Mapping[str, bytes]:
     """Return the files of the Python package `ringrift_node`, with `_node` and `_locks`. Raises OSError."""
     return _sources("_node", "_locks")
@@ -45,7 +43,7 @@ def _sources(*folders: str) -> dict[str, bytes]:
     return {f"{PACKAGE}/__init__.py": b"", **contents}
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def lock_guard() -> bytes:
     """Return the zip archive for `python3 -I /etc/ringrift/lock_guard.pyz`. Raises OSError."""
     node_folder = f"{PACKAGE}/_node/"
@@ -54,13 +52,13 @@ def lock_guard() -> bytes:
     return _archive("_locks", "program", members, zipfile.ZIP_STORED)
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def undo() -> bytes:
     """Return the zip archive `/etc/ringrift/undo.pyz`, which rolls back without a controller. Raises OSError."""
     return _archive("_undo", "entry", needed_by("_undo.entry"), zipfile.ZIP_DEFLATED)
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def packed(entry_point: str) -> str:
     """Return the code of a direct call, in the form that `_observation/bootstrap.py` reads. Raises OSError."""
     sources = {path: content.decode("utf-8") for path, content in needed_by(entry_point).items()}
@@ -90,7 +88,7 @@ def _possible_imports(path: str, source: str) -> t.Iterator[str]:
         yield from (f"{origin}/{name}.py" for name in re.findall(r"\w+", names))
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def all_sources() -> t.Mapping[str, bytes]:
     """Return all files of the Python package `ringrift_node`. Raises OSError."""
     return _sources(*(path.name for path in _MODULE_UTILS.glob("_[!_]*")))

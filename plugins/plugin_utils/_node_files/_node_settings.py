@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Resolve the settings of a node. If the operator doesn't set an option, its value comes from the node. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

@@ -6,8 +6,6 @@
 A generation's identity covers both. So the process also carries a digest of the operator's settings alone.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import typing as t

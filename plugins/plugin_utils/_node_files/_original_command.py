@@ -6,8 +6,6 @@
 The script runs that command with the managed options appended, and the command reads the managed variables last.
 """
 
-from __future__ import annotations
-
 import posixpath
 
 from ...module_utils._generation import original_command

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide which parts of a node's original startup configuration are kept, and which are replaced. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The paths of the collection's files on a node."""
 
-from __future__ import annotations
-
 from ...module_utils._generation import original_command
 from ...module_utils._node import firewall, secrets
 from . import _drop_in, _original_startup

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compare a node with its desired state: what it lacks, and whether that can wait for its next start."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._node import firewall

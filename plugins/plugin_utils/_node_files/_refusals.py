@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find the reasons to skip a node that apply to every kind of node."""
 
-from __future__ import annotations
-
 from ...module_utils._observation.schema import STARTUP_PROBES, Observation
 from .._hosts_file import _host_entry
 from . import _adoption

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compare the options that the operator sets with the running process. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._node import secrets

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the options and defaults of the collection's roles."""
 
-from __future__ import annotations
-
 import functools
 import typing as t
 from pathlib import Path
@@ -18,14 +16,14 @@ ROLES = Path(__file__).resolve().parents[3] / "roles"
 
 
 # `yaml_load` uses libyaml if it is installed, which matters because many processes of a run read these files.
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def defaults(role: str) -> t.Mapping[str, object]:
     """Return the default values of the role's variables."""
     values = yaml_load((ROLES / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
     return dict(values or {})
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def options(role: str) -> OptionSpecs:
     """Return the options in the role's argument specification."""
     specification = yaml_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
@@ -43,7 +41,7 @@ def default_settings() -> Settings:
     return t.cast(Settings, {name: option.get("default") for name, option in public_options.items()})
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def variables_of(provider: str | None) -> frozenset[str]:
     """Return the names of the variables that affect a node of this provider."""
     return frozenset(options("orchestrator")) | frozenset(options(provider) if provider in _providers.ROLES else ())

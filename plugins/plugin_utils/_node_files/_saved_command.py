@@ -7,8 +7,6 @@ The node corrects its saved command whenever that file is written. The orchestra
 runs with an option that is no longer desired.
 """
 
-from __future__ import annotations
-
 from ...module_utils._observation.schema import Observation
 from ...module_utils._starts import managed_options
 from ...module_utils._starts.command_actions import parse_start_command

@@ -7,8 +7,6 @@ A release is named after its content, so the same content is the same release wh
 the controller, so nodes need neither git nor its keys.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import hashlib
@@ -31,7 +29,7 @@ from ._types import Source
 _GIT_TIMEOUT = 300.0
 _FULL_REVISION = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
 
-_Output = t.Union[int, t.IO[bytes]]
+_Output = int | t.IO[bytes]
 
 
 class SourceSettings(t.TypedDict, total=False):
@@ -103,7 +101,7 @@ def _cached_release(record_path: Path) -> PackedRelease | None:
         packed: PackedRelease = json.loads(record_path.read_text(encoding="utf-8"))
         with open(packed["path"], "rb") as stream:
             is_intact = _source_tree.digest(stream) == packed["sha256"]
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return None
     return packed if is_intact else None
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the operator's orchestrator from a folder or an archive on the controller, and pack it as a release."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import gzip
@@ -180,9 +178,11 @@ def pack(source: SourceTree, revision: str | None, shared: list[str], folder: Pa
     text = manifest.encode("utf-8")
     files["RELEASE.json"] = SourceFile(len(text), False, 0, functools.partial(io.BytesIO, text))
     # Without a time and a name in the header, the same files always produce the same archive.
-    with open(temporary, "wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as zipped, tarfile.open(
-        fileobj=zipped, mode="w"
-    ) as tar:
+    with (
+        open(temporary, "wb") as raw,
+        gzip.GzipFile("", "wb", 6, raw, mtime=0) as zipped,
+        tarfile.open(fileobj=zipped, mode="w") as tar,
+    ):
         for name, file in files.items():
             entry = tarfile.TarInfo(name)
             entry.size, entry.mode = file.size, 0o755 if file.executable else 0o644

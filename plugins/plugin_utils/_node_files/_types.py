@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types of a node's desired state."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

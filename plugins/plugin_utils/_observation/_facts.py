@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import View
@@ -20,7 +18,7 @@ from .._hosts_file._types import Cluster
 # {node: what it reports}
 Observations = t.Mapping[str, Observation]
 # {node: its view}. The view is None if the node was queried and did not respond.
-Views = t.Mapping[str, t.Optional[View]]
+Views = t.Mapping[str, View | None]
 # How many voters RingRift's orchestrator needs for an election. Its coordinator leads even without other voters.
 UPSTREAM_MIN_VOTERS = 2
 DOTENV_FILES = (".env.local", ".env")

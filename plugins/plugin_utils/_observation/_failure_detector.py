@@ -8,8 +8,6 @@ action needs. All decisions use the functions here, and none counts failed probe
 functions are pure.
 """
 
-from __future__ import annotations
-
 import collections
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether a node leads, follows or is silent, even if the run has no SSH access to it. Pure."""
 
-from __future__ import annotations
-
 import collections
 import enum
 import typing as t

@@ -8,8 +8,6 @@ up to seven minutes pass between two. The other nodes allow for that, and report
 long as they consider it alive. All functions are pure.
 """
 
-from __future__ import annotations
-
 import math
 import typing as t
 

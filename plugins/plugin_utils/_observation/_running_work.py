@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """List the work that runs on a node, for the diagnosis and the plan. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.work_queue import WorkQueue

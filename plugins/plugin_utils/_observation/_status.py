@@ -7,8 +7,6 @@ Something has only failed if `_failure_detector` has evidence for that. A probe 
 Headlines, reports and alerts all use this classification. All functions are pure.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import ClusterState

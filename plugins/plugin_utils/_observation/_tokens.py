@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read which cluster token each orchestrator uses, including those that runs don't manage. Pure."""
 
-from __future__ import annotations
-
 import collections
 import typing as t
 

@@ -7,12 +7,9 @@ The types in `module_utils/_observation/schema.py` define an observation. Unknow
 made printable, so code that gets an observation need not check it again. All functions are pure.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import math
-import types
 import typing as t
 
 from ...module_utils._observation.schema import Observation
@@ -24,27 +21,15 @@ _MAX_NUMBER = 2**53
 # How many nodes observe the whole cluster in addition to the voters. Each reports all peers, so keep this small.
 EXTRA_OBSERVERS = 3
 
-_Record = t.TypeVar("_Record")
-
 
 class InvalidObservation(ValueError):
     """A node's response is not a valid observation. The message has the path of the invalid value."""
 
 
-class _NotRequired:
-    """Replaces `typing.NotRequired`, which Python 3.10 lacks."""
-
-    def __class_getitem__(cls, hint: object) -> object:
-        return hint
-
-
-_TYPING = types.SimpleNamespace(**{**vars(t), "NotRequired": _NotRequired})
-
-
 @functools.cache
 def field_types(record: t.Any) -> dict[str, t.Any]:
     """Return the type of each key of a TypedDict. It is cached, because resolving type hints is slow."""
-    return t.get_type_hints(record, localns={"t": _TYPING})
+    return t.get_type_hints(record)
 
 
 OBSERVATION_FIELDS = field_types(Observation)
@@ -133,10 +118,10 @@ def validate(value: object, node_id: str) -> Observation:
     return observation
 
 
-def checked(value: object, record: t.Callable[..., _Record]) -> _Record | None:
+def checked[Record](value: object, record: t.Callable[..., Record]) -> Record | None:
     """Return stored data as a TypedDict, or None if it does not match that type."""
     try:
-        return t.cast(_Record, _Validator().check_record(value, field_types(record), "record"))
+        return t.cast(Record, _Validator().check_record(value, field_types(record), "record"))
     except InvalidObservation:
         return None
 

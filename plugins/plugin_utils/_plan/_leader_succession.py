@@ -7,8 +7,6 @@ A node makes itself leader if RINGRIFT_IS_COORDINATOR is set, or if its own copy
 `preferred_leader` when it starts. No other node takes over when it dies.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._observation.schema import Observation

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Predict which of RingRift's voters the guard won't let stop, so that no plan or advice depends on that. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster import guard

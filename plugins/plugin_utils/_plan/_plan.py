@@ -7,8 +7,6 @@
 are pure.
 """
 
-from __future__ import annotations
-
 import collections
 import hashlib
 import json

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide on which voters to switch off Raft, which elects a second leader in RingRift's orchestrator. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster import view

@@ -6,8 +6,6 @@
 Relays that work are kept. New ones are those with the lowest load. All functions are pure.
 """
 
-from __future__ import annotations
-
 import collections
 import itertools
 import typing as t

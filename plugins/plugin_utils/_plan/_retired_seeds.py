@@ -6,8 +6,6 @@
 RingRift's orchestrator sends its heartbeats to every seed, with the cluster's token and over plain HTTP.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._node.address import is_ip_address, is_public

@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import collections
 import typing as t
 

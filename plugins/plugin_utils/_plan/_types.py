@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types of the plan: the seeds, relays and corrections that a cluster should have. Addresses are `host:port`."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._node_plan import NodeClass, NodePlan

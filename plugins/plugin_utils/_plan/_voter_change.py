@@ -7,8 +7,6 @@ RingRift's orchestrator reads the list when it starts, so its voters restart one
 lists. All functions are pure.
 """
 
-from __future__ import annotations
-
 import collections
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Format findings for the terminal: one block for each cause, and one line for all minor findings. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

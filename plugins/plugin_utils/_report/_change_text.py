@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Summarize what a run has changed, in the operator's words. The report has every step. Pure."""
 
-from __future__ import annotations
-
 from ...module_utils._node.changes import Change, ChangeKind
 from ...module_utils._service.operation import UNTRACKED_TRAINING
 from .._base import _text

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Format the terminal output: the progress of a run, and its problems. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._service.operation import STEPS_BEFORE_CHANGE

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Validate, archive and report the evidence that is saved before a node is repaired. Pure."""
 
-from __future__ import annotations
-
 import re
 import time
 import typing as t

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Count and describe the GPUs of a cluster. Pure."""
 
-from __future__ import annotations
-
 from .._base import _text
 from .._diagnosis._types import GpuCount
 from ._types import ClusterSnapshot

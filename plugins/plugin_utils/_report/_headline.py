@@ -6,8 +6,6 @@
 The terminal, the report pages and alerts all start with these lines.
 """
 
-from __future__ import annotations
-
 import enum
 import typing as t
 

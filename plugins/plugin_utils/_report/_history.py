@@ -6,8 +6,6 @@
 Each `report.json` holds the whole history, so a run only reads the newest earlier report.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._settings import MuteSetting

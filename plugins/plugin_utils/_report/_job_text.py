@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe the jobs that delay a run, and the results that it puts at risk. Pure."""
 
-from __future__ import annotations
-
 import collections
 import typing as t
 
@@ -12,7 +10,7 @@ from .._base import _text
 from . import _console
 from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, TrainingRisk
 
-Jobs = t.Sequence[t.Union[HarmedJob, JobAtRisk]]
+Jobs = t.Sequence[HarmedJob | JobAtRisk]
 # The words for one job of each kind, and for several. The most valuable kinds come first.
 _NOUNS = {
     "training": ("a training", "{} trainings"),

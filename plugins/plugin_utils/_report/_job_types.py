@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types with which plans and reports describe jobs."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._service.busy import Harm, JobKind

@@ -6,8 +6,6 @@
 A width of None means that the output is a log, in which each paragraph stays on one line.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Validate the setting `p2p_muted_findings`, and expand it to one code or cause and one node per entry. Pure."""
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import fnmatch

@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Recommend the one thing that the operator should do after a run. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
+from ...module_utils._ringrift.layout import WEBHOOK_URL_FILE
 from .._base import _command, _providers, _text
 from .._base._command import NO_COMMAND, Command, PlaybookCommand
 from .._base._request import Request, option
-from .._base._settings import TASKS, WEBHOOK_URL_FILE
+from .._base._settings import TASKS
 from .._findings import _catalogue
 from .._findings._catalogue import Trait
 from . import _open_tasks, _request, _result, _verdict

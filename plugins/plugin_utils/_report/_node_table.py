@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Format the table with one line for each node. Pure."""
 
-from __future__ import annotations
-
 from .._base import _text
 from .._findings._catalogue import Trait
 from . import _history, _resolution, _snapshot

@@ -6,8 +6,6 @@
 A plain repair is not remembered, because the findings show all that it has left.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import epoch_seconds

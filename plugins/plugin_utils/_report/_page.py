@@ -6,8 +6,6 @@
 The HTML pages are single files that need no script and no network.
 """
 
-from __future__ import annotations
-
 import datetime
 import functools
 import pathlib
@@ -48,7 +46,7 @@ MAX_MATRIX_NODES = 40
 ABSENT_NODE: NodeSummary = {"connected": False, "findings": []}
 
 # Variables of a template.
-TemplateValues = t.Dict[str, object]
+TemplateValues = dict[str, object]
 
 
 class _Verbatim(str):

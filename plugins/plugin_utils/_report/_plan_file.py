@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build and read `plan.json`: what a run would do, and what a run that follows it may do. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import statistics
@@ -44,7 +42,7 @@ def read(content: bytes, path: str) -> SavedPlan:
     try:
         plan = json.loads(content)
         computed = _digest(plan) if isinstance(plan, dict) else None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise PlanFileError(
             f"p2p_plan: {path} is not JSON; use the plan.json of a report, or {NEW_PLAN_ADVICE}"
         ) from None

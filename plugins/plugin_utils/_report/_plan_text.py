@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe a plan for the operator. Pure."""
 
-from __future__ import annotations
-
 import itertools
 import typing as t
 

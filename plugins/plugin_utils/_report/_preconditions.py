@@ -6,8 +6,6 @@
 A saved plan binds effects, not the state of the cluster. The later run observes and decides anew, with all its guards.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._observation.schema import Observation

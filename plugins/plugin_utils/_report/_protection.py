@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Count the nodes that recover from crashes and hangs by themselves, for the reports. Pure."""
 
-from __future__ import annotations
-
 from ...module_utils._observation.schema import ProbeName
 from .._base import _text
 from ._types import ClusterSnapshot

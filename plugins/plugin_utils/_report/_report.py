@@ -6,8 +6,6 @@
 The terminal output (`_console.py`) and the pages (`_page.py`) are generated from it.
 """
 
-from __future__ import annotations
-
 import functools
 import typing as t
 
@@ -224,7 +222,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
 
     `earlier` is the content of the newest earlier `report.json`, and `mutes` is the setting `p2p_muted_findings`.
     """
-    report = _text.sanitize({**report, "run": complete_run(report["run"])})
+    report = t.cast(Report, _text.sanitize({**report, "run": complete_run(report["run"])}))
     past = _history.parse(earlier)
     started = str(report["run"]["started"] or "")
     snapshots = [report["before"], report["after"]]

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read and write the report files on the controller."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import json
@@ -64,7 +62,7 @@ def read(directory: str, run_id: str) -> EarlierReport | None:
     try:
         with open(os.path.join(directory, run_id, "report.json"), encoding="utf-8") as handle:
             report = json.load(handle)
-    except (OSError, ValueError, RecursionError):
+    except OSError, ValueError, RecursionError:
         return None
     return t.cast(EarlierReport, report) if isinstance(report, dict) else None
 

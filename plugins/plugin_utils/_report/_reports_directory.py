@@ -23,6 +23,7 @@ _OWN_NAMES = (
     "told.json",
     "rollback.json",
     "tasks.json",
+    ".startup-alert",
     ".unfinished-*",
     "p2p-support-*",
 )

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derive from a run's request the requests that repeat, continue or undo it. Pure."""
 
-from __future__ import annotations
-
 import posixpath
 import shlex
 

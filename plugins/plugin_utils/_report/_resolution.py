@@ -8,8 +8,6 @@ its probe may have failed, or a worse finding may have replaced it. Alerts, the 
 `is_resolved`.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base import _providers

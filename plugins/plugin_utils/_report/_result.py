@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether a run has fulfilled its request. That is not the verdict, which is about the cluster. Pure."""
 
-from __future__ import annotations
-
 from .._base import _text
 from .._base._settings import TASKS
 from . import _request, _snapshot

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types of what a run has prepared, decided and done. `_run` creates them, and reports are built from them."""
 
+# `empty_record` reads the annotations of these records as text.
 from __future__ import annotations
 
 import typing as t

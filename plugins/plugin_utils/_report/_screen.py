@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lay out the result of a run: the nodes or the causes first, then the verdict, and the next step last. Pure."""
 
-from __future__ import annotations
-
 import datetime
 import os
 import typing as t

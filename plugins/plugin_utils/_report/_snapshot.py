@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the status of nodes and quorum from a report, including those of earlier releases. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._observation._status import HealthStatus

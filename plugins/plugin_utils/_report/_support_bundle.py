@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the archive that an operator sends to get support, with secrets masked. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import ipaddress

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tell the findings that only follow from others apart from their causes. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The content of `report.json` and `plan.json`. `make docs` writes their JSON schemas from these types and texts."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._node.changes import KindOfChange

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keep a file for each run that may change the cluster until it has a report, so that a killed run is noticed."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -6,8 +6,6 @@
 Every output takes its verdict from here. A cluster is only healthy if the check has covered all of it.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ...module_utils._cluster.view import epoch_seconds

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The state of a run. No other code reads what its tasks have registered."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import typing as t

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The types that the stages of a run pass to each other; see also `_report._run_types`. Times are epoch seconds."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._base._task_results import TaskResult

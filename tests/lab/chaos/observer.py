@@ -30,9 +30,10 @@ import signal
 import sys
 import threading
 import time
-from typing import Any, Dict, Iterable, NamedTuple, Optional
+from collections.abc import Iterable
+from typing import Any, NamedTuple
 
-Answer = Optional[Dict[str, Any]]
+Answer = dict[str, Any] | None
 
 INTERVAL = 0.08
 # Seconds for one answer; one that takes longer is none. With the interval, less than `GAP`.

@@ -166,7 +166,7 @@ def _said(world: World, state: State, lost: frozenset[str] = frozenset(), seen: 
     return Said(state.up, state.seen | seen, state.leader, lost, state.wanted if world.former else frozenset())
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _views(world: World, said: Said) -> dict[str, t.Any]:
     """What each node that runs says: it hears of those who are heard of, and names the leader if it is heard itself."""
     up, seen, leader, lost, old = said
@@ -192,26 +192,26 @@ def _views(world: World, said: Said) -> dict[str, t.Any]:
     return views
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _allowed(world: World, node: str, said: Said, lists: tuple[tuple[str, ...], ...]) -> bool:
     views = _views(world, said)
     active, minimum = guard.active_voter_lists(lists, views), _facts.UPSTREAM_MIN_VOTERS if world.upstream else None
     return guard.may_stop_jointly(node, views, active, WINDOW, minimum_voters=minimum)["allowed"]
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _joined(world: World, node: str, said: Said, changing: bool) -> bool:
     new = set(world.voters) - set(world.former) if changing else ()
     return bool(guard.check_joined(node, _views(world, said), world.voters, newly_listed=new)["joined"])
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _cluster(world: World) -> t.Any:
     """The hosts file."""
     return partial.cluster({"hosts": {name: {"belongs": True} for name in world.names}, "voters": world.voters})
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _change(world: World, said: Said) -> tuple[bool, bool]:
     """(whether a run that observes this finds that the list of voters changes, whether it may go on then)."""
     views: t.Any = _views(world, said)
@@ -219,7 +219,7 @@ def _change(world: World, said: Said) -> tuple[bool, bool]:
     return bool(change), not (change and _voter_change.refusals(change, world.names, world.names, said.up))
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def _waves(
     world: World, wanted: frozenset[str], down: frozenset[str], leader: str | None, changing: bool
 ) -> tuple[tuple[str, ...], ...]:
@@ -243,7 +243,7 @@ def holder(number: int) -> dict[str, t.Any]:
     }
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def lease_decision(held_by: int | None, expired: bool, number: int) -> str:
     current = None
     if held_by is not None:
@@ -253,7 +253,7 @@ def lease_decision(held_by: int | None, expired: bool, number: int) -> str:
     return lease.decide(current, holder(number), {"time": now, "uptime": now, "boot_id": "node"})["decision"]
 
 
-@functools.lru_cache(maxsize=None)
+@functools.cache
 def keeps_lease(held_by: int | None, number: int) -> bool:
     """Whether a release by the run leaves the lease where it is."""
     current = None if held_by is None else {"holder": holder(held_by)}
@@ -262,7 +262,7 @@ def keeps_lease(held_by: int | None, number: int) -> bool:
 
 # --- steps -----------------------------------------------------------------------------------------------------------
 
-Step = t.Tuple[str, State]
+Step = tuple[str, State]
 
 
 def steps(world: World, state: State) -> t.Iterator[Step]:

@@ -394,7 +394,7 @@ class Run:
 
         def create_action(plugin, *arguments, create=ActionBase.__init__):
             create(plugin, *arguments)
-            # ansible-core 2.19 and later ignore this argument.
+            # Ansible ignores this argument.
             plugin._shared_loader_obj = arguments[-1]
 
         def execute_module(plugin, module_args, **_others):

@@ -301,8 +301,9 @@ class Service:
             if command == "/bin/kill -HUP $MAINPID":
                 self._signal_main(signal.SIGHUP)
             elif os.path.exists(command.split()[-3]):
-                with mock.patch.dict(os.environ, MAINPID=str(self.main or 0)), contextlib.redirect_stdout(
-                    io.StringIO()
+                with (
+                    mock.patch.dict(os.environ, MAINPID=str(self.main or 0)),
+                    contextlib.redirect_stdout(io.StringIO()),
                 ):
                     service_hooks.main(command.split()[-1])
 

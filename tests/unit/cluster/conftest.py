@@ -153,8 +153,7 @@ def run_module(capsys, monkeypatch):
         with monkeypatch.context() as patch:
             handed = {"ANSIBLE_MODULE_ARGS": dict(arguments, _ansible_check_mode=check_mode, _ansible_diff=True)}
             patch.setattr(basic, "_ANSIBLE_ARGS", json.dumps(handed).encode())
-            # From ansible-core 2.19 on.
-            patch.setattr(basic, "_ANSIBLE_PROFILE", "legacy", raising=False)
+            patch.setattr(basic, "_ANSIBLE_PROFILE", "legacy")
             with pytest.raises(SystemExit):
                 module.main()
         return json.loads(capsys.readouterr().out)

@@ -545,7 +545,7 @@ class TestHealer:
                 socket.create_connection(("127.0.0.1", node.cluster.ports["a"]), 1).close()
             except ConnectionError:
                 return False
-            except socket.timeout:
+            except TimeoutError:
                 # On a busy machine, these connections fill the listen queue.
                 pass
             return True

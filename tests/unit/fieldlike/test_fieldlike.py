@@ -13,7 +13,6 @@ import importlib.util
 import json
 import os
 import signal
-import socket
 import subprocess
 import time
 from pathlib import Path
@@ -216,7 +215,7 @@ def test_the_side_port_stays_green_while_the_node_hangs(lab):
     def hangs():
         try:
             ask(lab.ports["a"], "/health", 2)
-        except socket.timeout:
+        except TimeoutError:
             return True
         return False
 

@@ -13,6 +13,7 @@ import sys
 import pytest
 from ansible_collections.ringrift.p2p.tools.gate import run as gate
 from ansible_collections.ringrift.p2p.tools.matrix import run as matrix
+from ansible_collections.ringrift.p2p.tools.sanity import run as sanity
 
 TESTS = pathlib.Path(__file__).parents[2]
 
@@ -94,17 +95,31 @@ def test_a_check_of_the_matrix_has_no_way_out():
 
 
 @pytest.mark.parametrize(
-    ("results", "quick", "parts", "short"),
+    ("results", "short"),
     [
-        ({"ansible-core 2.16": "passed", "ansible-core 2.19": "passed"}, True, [], False),
-        ({"ansible-core 2.16": "not run: no Python", "ansible-core 2.19": "passed"}, True, [], True),
-        ({"ansible-core 2.16": "not run: no Python", "node, Python 3.8": "not run: no Python"}, False, [], True),
-        ({"node, Python 3.8": "not run: no Python"}, False, ["node"], True),
-        ({"node, Python 3.8": "passed", "node, Python 3.9": "not run: no Python"}, False, ["node"], False),
+        ({"old controller": "passed", "node, Python 3.10": "passed"}, False),
+        ({"old controller": "not run: no Python", "node, Python 3.15": "passed"}, True),
+        ({"node, Python 3.10": "not run: no Python", "node, Python 3.15": "passed"}, True),
+        ({"node, Python 3.12": "not run: no Python"}, True),
+        ({"node, Python 3.10": "passed", "node, Python 3.12": "not run: no Python"}, False),
     ],
 )
-def test_a_matrix_whose_cells_lack_their_python_is_not_green(results, quick, parts, short):
-    assert bool(matrix.shortage(results, quick, parts)) == short
+def test_a_matrix_whose_cells_lack_their_python_is_not_green(results, short):
+    assert bool(matrix.shortage(results)) == short
+
+
+def test_a_test_that_could_not_run_is_repeated_in_the_summary():
+    assert gate.not_run("Running sanity test\nNOT RUN: pylint, for a reason\n") == ["pylint, for a reason"]
+
+
+@pytest.mark.parametrize(("in_workflow", "is_skipped"), [("", True), ("true", False)])
+def test_pylint_is_only_left_out_beside_the_workflow(monkeypatch, in_workflow, is_skipped):
+    def refuse(*_arguments):
+        raise OSError("no route")
+
+    monkeypatch.setattr(sanity.socket, "create_connection", refuse)
+    monkeypatch.setenv("GITHUB_ACTIONS", in_workflow)
+    assert ("no route" in (sanity.pylint_obstacle() or "")) == is_skipped
 
 
 def test_the_summary_repeats_what_a_test_said_of_its_failure():

@@ -13,7 +13,6 @@ import pytest
 import yaml
 from ansible_collections.ringrift.p2p.tests.unit import conftest
 from ansible_collections.ringrift.p2p.tools.gate import run as gate
-from ansible_collections.ringrift.p2p.tools.matrix import run as matrix
 
 ROOT = Path(__file__).resolve().parents[3]
 MAKEFILE = (ROOT / "Makefile").read_text(encoding="utf-8")
@@ -54,12 +53,6 @@ def test_the_workflow_has_the_weekly_jobs_of_the_makefile():
 
 def jobs_of(workflow):
     return yaml.safe_load((WORKFLOWS / f"{workflow}.yml").read_text(encoding="utf-8"))["jobs"]
-
-
-def test_a_pull_request_tests_the_oldest_and_the_newest_ansible_core():
-    cells, versions = jobs_of("ci")["core"]["strategy"]["matrix"]["include"], list(matrix.CORES)
-    assert [cell["core"] for cell in cells] == [versions[0], versions[-1]]
-    assert all(cell["python"] in matrix.CORES[cell["core"]] for cell in cells)
 
 
 @pytest.mark.parametrize("workflow", ["ci", "weekly"])

@@ -16,7 +16,7 @@ CONTROLLER_ONLY = (f"{COLLECTION}plugins.plugin_utils", f"{COLLECTION}plugins.ac
 
 
 def imported_names(path):
-    for statement in ast.parse(path.read_text(encoding="utf-8"), feature_version=(3, 8)).body:
+    for statement in ast.parse(path.read_text(encoding="utf-8"), feature_version=(3, 10)).body:
         if isinstance(statement, ast.Import):
             yield from (alias.name for alias in statement.names)
         elif isinstance(statement, ast.ImportFrom):

@@ -19,7 +19,7 @@ from ansible_collections.ringrift.p2p.tests.unit.isolation import isolated
 HERE = Path(__file__).resolve().parent
 # Files in memory cost no waiting for a disk.
 MEMORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
-VERSIONS = ("3.8", "3.9", "3.10", "3.11", "3.12", "3.13")
+VERSIONS = ("3.10", "3.11", "3.12", "3.13", "3.14", "3.15")
 
 
 def interpreters() -> dict[str, str]:

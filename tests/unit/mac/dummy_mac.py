@@ -166,9 +166,10 @@ class DummyMac:
 
     def health(self, path="/health", data=None):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with contextlib.suppress(OSError, ValueError), opener.open(
-            f"http://127.0.0.1:{self.port}{path}", data, 5
-        ) as reply:
+        with (
+            contextlib.suppress(OSError, ValueError),
+            opener.open(f"http://127.0.0.1:{self.port}{path}", data, 5) as reply,
+        ):
             return json.load(reply)
         return {}
 

@@ -13,11 +13,9 @@ import sys
 COLLECTIONS = pathlib.Path(__file__).resolve().parents[3] / "playbooks" / "collections"
 CODE = """
 import ctypes, importlib, os, pathlib, select, signal, subprocess, sys, tempfile, time
-import ansible.template
 
-if hasattr(ansible.template, "trust_as_template"):
-    # Deprecated from ansible-core 2.23 on.
-    sys.modules["ansible.utils.unsafe_proxy"] = None
+# Deprecated from ansible-core 2.23 on.
+sys.modules["ansible.utils.unsafe_proxy"] = None
 missing = {
     os: "O_PATH O_TMPFILE O_DIRECT memfd_create pidfd_open setresuid setresgid sched_getaffinity",
     time: "CLOCK_BOOTTIME",

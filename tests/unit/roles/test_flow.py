@@ -238,7 +238,7 @@ def test_pause_and_resume_need_a_majority_of_the_voters(tmp_path):
     (tmp_path / "answers" / healthy.address(4)).unlink()
     done = nodes.run("playbook", pause, "-e", "p2p_pause_reason='changing disks'")
     assert done["status"] == 0 and f"Runs are paused by {SAID}" in done["output"], done["output"]
-    # ansible-core 2.19 and later put a prefix before the sentence.
+    # Ansible puts a prefix before the sentence.
     message = " ".join(done["output"].split()).replace("Task failed: ", "")
     assert "Not reached: lambda-3: no space left, hetzner-4: " in message
     # Workers get a copy, but only the voters count.

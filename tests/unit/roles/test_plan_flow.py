@@ -60,7 +60,6 @@ def test_a_plan_changes_nothing_and_a_later_run_follows_it(cluster):
     given = {
         name: arguments for _node, name, arguments, _check in cluster.calls if arguments.get("state") != "released"
     }
-    # Before ansible-core 2.19, a template makes text of a number. The module reads either.
     assert float(given["restart_lease"]["time_to_live"]) == 3600 and given["orchestrator_service"]["window"] == 2
     assert [float(given["cluster_health"][name]) for name in ("window", "stable_for", "timeout")] == [2, 5, 60]
 

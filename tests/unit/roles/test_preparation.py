@@ -75,7 +75,6 @@ def test_the_roles_write_one_generation_and_then_clear_the_locks(tmp_path):
         if module == "node_config":
             assert [entry["path"] for entry in given["files"]] == [START, HOSTS_FILE, HOOK, PROFILE]
         if module == "stale_locks":
-            # Before ansible-core 2.19, a template gives a string.
             assert {**given, "port": int(given["port"])} == LOCKS
 
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A callback that appends each task, and the times that its results report, to the file in P2P_RUN_EVENTS."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report the contradictions in the hosts file, and copies of it that are newer than the operator's. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import HostsFile, Observation

@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._findings import Finding

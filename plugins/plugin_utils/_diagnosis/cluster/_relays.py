@@ -6,8 +6,6 @@
 All functions are pure.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._node import address

@@ -6,8 +6,6 @@
 A manual restart has neither the guard nor the job check, so it is the last resort.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster import guard

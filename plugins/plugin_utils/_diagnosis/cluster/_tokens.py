@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check that all orchestrators use the same cluster token, including those that runs don't manage. Pure."""
 
-from __future__ import annotations
-
 import shlex
 import typing as t
 

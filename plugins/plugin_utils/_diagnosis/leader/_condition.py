@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check an unmanaged leader by what it reports about itself, and by its log if the check has that. Pure."""
 
-from __future__ import annotations
-
 import statistics
 import typing as t
 

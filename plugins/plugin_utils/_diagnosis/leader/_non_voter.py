@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report a leader that is not a voter. RingRift's followers drop it twice a minute. Pure."""
 
-from __future__ import annotations
-
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings

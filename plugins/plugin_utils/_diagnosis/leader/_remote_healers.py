@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report the parts of RingRift's orchestrator that restart other nodes over SSH. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import Observation

@@ -7,8 +7,6 @@ RingRift's orchestrator determines its version once, when it starts, and reports
 is `<branch>@<abbreviated commit>`, unless RINGRIFT_BUILD_VERSION replaces it or git fails.
 """
 
-from __future__ import annotations
-
 import collections
 import re
 import typing as t

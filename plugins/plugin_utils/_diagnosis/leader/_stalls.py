@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report the stalls of an unmanaged leader, whose load can't be read. Pure."""
 
-from __future__ import annotations
-
 import statistics
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report leaders that a run cannot repair, with the commands that an operator needs instead. Pure."""
 
-from __future__ import annotations
-
 from ....module_utils._starts.invocation import DEFAULT_PORT
 from ..._base._command import Command
 from ..._findings import _catalogue, _findings

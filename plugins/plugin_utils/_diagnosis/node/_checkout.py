@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find git checkouts whose files don't match their commit."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._generation.path_states import HOSTS_FILE_SUFFIX

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compare a node's files, release and process with the desired state. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._node.files import FileState

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report crashes and restart loops, and the run that has caused them. Pure."""
 
-from __future__ import annotations
-
 import re
 import signal
 import statistics

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report the probes that gave no result, and withhold the repairs that depend on them. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._findings import _findings

@@ -7,8 +7,6 @@ A GPU is ready if the driver reports it as working and the orchestrator's PyTorc
 vendors are not checked.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 
@@ -141,13 +139,14 @@ def _gpu_problem(gpu: Gpu, container: bool) -> _Problem | None:
     """Return why CUDA cannot use a GPU that the driver lists."""
     name, select = f"GPU {gpu['index']} ({gpu['name']})", ("nvidia-smi", "-i", str(gpu["index"]))
     state, status = gpu["fabric_state"], gpu["fabric_status"]
+    is_completed = state == "Completed"
     if gpu["needs"]:
         cause: Cause = "GPU_UNUSABLE.needs_reset" if gpu["needs"] == "Reset" else "GPU_UNUSABLE.failed"
         problem = _Problem(cause, f"{name} needs: {gpu['needs']}")
     elif gpu["error"]:
         problem = _Problem("GPU_UNUSABLE.failed", f"{name} reports: {gpu['error']}")
-    elif state in ("In Progress", "Not Started") or (state == "Completed" and status not in (None, "Success")):
-        evidence = f"{name}: the fabric manager is not ready ({status if state == 'Completed' else state})"
+    elif state in ("In Progress", "Not Started") or (is_completed and status not in (None, "Success")):
+        evidence = f"{name}: the fabric manager is not ready ({status if is_completed else state})"
         problem = _Problem("GPU_UNUSABLE.fabric", evidence)
     elif gpu["mig_instances"] == 0:
         problem = _Problem("GPU_UNUSABLE.mig", f"{name} has MIG enabled, but no instance", (*select, "-mig", "0"))

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check the machine that an orchestrator runs on: its clock, disk, memory, processes and firewall. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import FolderSize

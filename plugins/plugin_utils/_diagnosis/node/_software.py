@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check the orchestrator's code, packages and engines. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import Modes

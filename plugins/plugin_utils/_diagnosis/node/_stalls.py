@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report an orchestrator whose event loop is blocked at times, and the code in which a hung one was. Pure."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 import typing as t

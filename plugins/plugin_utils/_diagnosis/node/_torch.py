@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide on which working GPUs the orchestrator's PyTorch can compute, from version numbers alone. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

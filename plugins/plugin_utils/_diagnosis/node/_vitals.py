@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reduce an observation to what the table of nodes shows. Pure."""
 
-from __future__ import annotations
-
 from ....module_utils._observation.schema import Observation
 from ..._observation import _facts
 from .._types import NodeVitals

@@ -6,8 +6,6 @@
 Both affect every worker in the same way, so each is one standing finding for the cluster.
 """
 
-from __future__ import annotations
-
 import os
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report a GPU node that can't connect to the leader's port, at once. Its heartbeats arrive all the same. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._node import address

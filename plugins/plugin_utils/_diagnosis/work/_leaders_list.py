@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report nodes that the leader refuses, because its queue reads the hosts file only once per process. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._findings import _catalogue, _findings

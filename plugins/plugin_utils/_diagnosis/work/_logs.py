@@ -7,8 +7,6 @@ It catches nearly every exception, and a healthy one logs errors too. So an erro
 it harms, whatever words it has.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 import typing as t

@@ -6,8 +6,6 @@
 The files on both ends are compared, because the leader drops a claim after an hour, and a restart loses the report.
 """
 
-from __future__ import annotations
-
 import os
 import typing as t
 

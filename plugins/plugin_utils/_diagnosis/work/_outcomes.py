@@ -7,8 +7,6 @@ The evidence of a failure comes and goes: a GPU is busy for a moment, a restart 
 its items. None of that is a success, so the last finding is repeated until a check has seen one.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base import _text

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Report work that waits in the queue of RingRift's leader. Pure."""
 
-from __future__ import annotations
-
 import shlex
 import typing as t
 

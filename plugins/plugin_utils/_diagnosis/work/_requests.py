@@ -6,8 +6,6 @@
 A worker that gets nothing from the leader starts self-play by itself, so a busy GPU does not show that.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import Observation

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Count the results of the last day by type of work, node and board. The leader soon deletes its items. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

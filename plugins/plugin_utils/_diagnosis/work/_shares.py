@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The one rule for work that fails in part: its share of failures over a period. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from .._activity import Tally

@@ -7,8 +7,6 @@ One fault spoils several streams. So a failure only counts for the first stream 
 also in later checks. Otherwise, the boards that a broken node has tried would alert as soon as it is fixed.
 """
 
-from __future__ import annotations
-
 import collections
 import re
 import typing as t

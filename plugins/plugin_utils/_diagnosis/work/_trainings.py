@@ -6,8 +6,6 @@
 Each node is evaluated by itself, because the leader's queue keeps moving while another one trains.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import typing as t

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Select the nodes that should be working, and the queue from which they get their work. Pure."""
 
-from __future__ import annotations
-
 import statistics
 import typing as t
 

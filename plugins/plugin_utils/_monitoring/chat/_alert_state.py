@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The alerts that the chat knows of (`told.json`), and the migration from earlier formats. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._findings._catalogue import CAUSES

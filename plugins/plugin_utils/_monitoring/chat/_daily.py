@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Write the daily message: what has become of the GPU hours, the brief episodes, and what to watch. Pure."""
 
-from __future__ import annotations
-
 import itertools
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Make text safe for Slack, Mattermost and Discord. Nothing from a node may mention, link or format. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

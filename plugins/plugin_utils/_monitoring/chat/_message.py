@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compose a chat message from its parts, within the length that every service accepts. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base import _text

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe problems that have begun or ended, for the chat. Pure, apart from the local time zone."""
 
-from __future__ import annotations
-
 import time
 import typing as t
 

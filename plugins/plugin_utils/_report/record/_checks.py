@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reduce the report of a run to its entries in the record of checks. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds

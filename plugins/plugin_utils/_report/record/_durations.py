@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The one rule that decides what is sent: how long has a problem lasted in the record of checks? Pure."""
 
-from __future__ import annotations
-
 import itertools
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find the times that no check has seen. They belong to no problem, and to no GPU's work. Pure."""
 
-from __future__ import annotations
-
 import itertools
 import statistics
 import typing as t

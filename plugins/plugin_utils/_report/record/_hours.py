@@ -6,8 +6,6 @@
 The state that a check has seen counts until the next check. If that is overdue, the time between them is unknown.
 """
 
-from __future__ import annotations
-
 import itertools
 import typing as t
 

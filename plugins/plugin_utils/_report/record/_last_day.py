@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe the outages of the last 24 hours for the terminal and the report. Pure, apart from the local time zone."""
 
-from __future__ import annotations
-
 import itertools
 import time
 import typing as t

@@ -6,8 +6,6 @@
 Each `report.json` holds a week of it. A stored check only has what has changed since the one before it.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds
@@ -33,8 +31,6 @@ UNVERIFIED: ProblemAtCheck = {
     "evidence": "",
     "stall": None,
 }
-
-_Value = t.TypeVar("_Value")
 
 
 class Check(t.NamedTuple):
@@ -95,11 +91,11 @@ def store(checks: t.Sequence[Check]) -> list[PastCheck]:
     return stored
 
 
-def _changes(old: t.Mapping[str, _Value], new: t.Mapping[str, _Value]) -> dict[str, _Value | None]:
+def _changes[Value](old: t.Mapping[str, Value], new: t.Mapping[str, Value]) -> dict[str, Value | None]:
     return {key: new.get(key) for key in {**old, **new} if old.get(key) != new.get(key)}
 
 
-def _applied(old: t.Mapping[str, _Value], changes: t.Mapping[str, _Value | None]) -> t.Mapping[str, _Value]:
+def _applied[Value](old: t.Mapping[str, Value], changes: t.Mapping[str, Value | None]) -> t.Mapping[str, Value]:
     return {key: value for key, value in {**old, **changes}.items() if value is not None} if changes else old
 
 

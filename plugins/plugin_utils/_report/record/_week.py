@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lay out the last week for the HTML report: one strip for each node. Pure, apart from the local time zone."""
 
-from __future__ import annotations
-
 import datetime
 import time
 import typing as t

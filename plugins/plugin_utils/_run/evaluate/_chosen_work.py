@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The fourth step of an evaluation: choose the work of a repair or a rollback, and the nodes to skip. Pure."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 

@@ -7,8 +7,6 @@ A worker tries a commit before any voter, and one voter before the others. An up
 that got the commit earlier count too, even if they are outside the limit.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import Observation

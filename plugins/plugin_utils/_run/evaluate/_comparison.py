@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The third step of an evaluation: compare the cluster with its desired state, which gives the diagnosis. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._diagnosis import _diagnosis

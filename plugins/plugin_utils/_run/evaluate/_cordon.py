@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide when a run renews and lifts its cordons. A node's repair starts one, and its restart ends it. Pure."""
 
-from __future__ import annotations
-
 from ....module_utils._service.cordon import LIFETIME_SECONDS
 from .._state import RunState
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The second step of an evaluation: plan the cluster, and derive its hosts file and the state of each node. Pure."""
 
-from __future__ import annotations
-
 import functools
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compute the desired state of every node from the operator's settings and the cluster plan. Pure."""
 
-from __future__ import annotations
-
 import functools
 import typing as t
 
@@ -30,7 +28,7 @@ from ..._plan._types import ClusterPlan
 from . import _installation
 
 # Takes a node's name, the cluster, its observation and its plan. Returns its variables and their validation errors.
-SettingsReader = t.Callable[[str, Cluster, Observation, NodePlan], t.Tuple[t.Mapping[str, object], t.List[str]]]
+SettingsReader = t.Callable[[str, Cluster, Observation, NodePlan], tuple[t.Mapping[str, object], list[str]]]
 # Takes a node's settings. Returns its release, from a repository or from the controller.
 ReleaseFinder = t.Callable[[NodeSettings], PackedRelease]
 
@@ -73,7 +71,7 @@ def desired_nodes(
     paths = _original_startup.paths_in_use(cluster["hosts"], observations)
 
     # The result covers all hosts, so it must not be computed once for each.
-    @functools.lru_cache(maxsize=None)
+    @functools.cache
     def allowed(*sources: str) -> AllowedSources:
         return _firewall.allowed_sources(cluster, sources)
 

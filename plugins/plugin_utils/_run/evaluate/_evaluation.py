@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Evaluate the whole cluster once, and produce the run plan: the findings and the work to do. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base._command import required_step

@@ -6,8 +6,6 @@
 Neither is a repair, so both also reach nodes on which the run has no other work.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._node_files import _paths

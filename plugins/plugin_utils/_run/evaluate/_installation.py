@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether a node without an orchestrator gets RingRift's, and from which repository and commit. Pure."""
 
-from __future__ import annotations
-
 import collections
 import posixpath
 import typing as t

@@ -7,8 +7,6 @@ The rules are those of the gate (`_service/busy.py`). This module adds which res
 controller can see: the leader's queue, and the effect of the leader's own restart.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._service import busy

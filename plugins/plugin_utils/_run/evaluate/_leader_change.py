@@ -7,8 +7,6 @@ The cause of a change does not matter: `p2p_leader`, an edit of the hosts file, 
 describe their work as `Effects`, and `refusals` decides from those.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base import _providers

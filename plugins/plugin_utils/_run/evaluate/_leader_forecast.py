@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Predict whether a run's work can end with quorum and one leader, so that it never waits in vain. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base import _text

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Predict who leads RingRift's orchestrators after a rollback, and choose the hosts file that they get. Pure."""
 
-from __future__ import annotations
-
 import hashlib
 import typing as t
 

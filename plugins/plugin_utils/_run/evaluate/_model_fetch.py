@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Choose the missing models that a run copies to the leader's machine. Pure."""
 
-from __future__ import annotations
-
 from ..._base import _providers
 from ..._diagnosis._types import Diagnosis
 from ..._report._run_types import ModelFetch

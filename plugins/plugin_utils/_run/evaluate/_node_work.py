@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide which nodes a run works on, and what it does on each. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._generation.history import Situation
@@ -27,7 +25,7 @@ _RESOLVED_BY_RECOVERY = (Trait.NEEDS_RESTART | Trait.DRIFT | Trait.JOINING).code
 
 Nodes = t.Mapping[str, _desired_state.DesiredNode]
 # The reasons why each node is skipped.
-SkippedNodes = t.Dict[str, t.List[str]]
+SkippedNodes = dict[str, list[str]]
 
 
 class WorkPlan(t.NamedTuple):

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide which healthy nodes get the keeper without a restart. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._service import keeper_state, survival

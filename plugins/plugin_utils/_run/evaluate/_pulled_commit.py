@@ -7,8 +7,6 @@ The next restart of such a node changes its code. So a worker goes first, as in 
 follows a worker that crashes. `_commit_trial` has the rules for the checkouts that a run moves itself.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import Observation

@@ -7,8 +7,6 @@ The dropped voters together could elect their own leader. So each of them must b
 and earlier reports, or by the operator.
 """
 
-from __future__ import annotations
-
 import difflib
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether the collection can be removed, and which nodes keep it. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Predict what a node's restart puts at risk: its jobs, and a start with files that have never run. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._generation import entries, service_digests

@@ -8,8 +8,6 @@ only they know: changes to the hosts file, and the runs on nodes that are unreac
 release.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._node.changes import Change

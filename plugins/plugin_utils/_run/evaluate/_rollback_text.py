@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe the plan of a rollback: the run that it undoes, and every change. Pure."""
 
-from __future__ import annotations
-
 import datetime
 import posixpath
 import typing as t

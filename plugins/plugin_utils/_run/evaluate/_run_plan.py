@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The last step of an evaluation: describe the chosen work as the run plan, which all later stages follow. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._node.records import empty_record

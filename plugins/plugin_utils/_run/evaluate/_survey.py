@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The first step of an evaluation: read the hosts file, and sort the nodes by what a run may do with them. Pure."""
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import typing as t

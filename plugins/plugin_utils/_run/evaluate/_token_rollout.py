@@ -6,8 +6,6 @@
 Such a node rejects all heartbeats and work, but its own heartbeats still arrive, so it passes every check of a restart.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import ClusterState

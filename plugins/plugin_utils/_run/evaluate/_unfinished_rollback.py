@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Remember what a rollback undoes, so that repeating an interrupted one finishes it and does not undo one more run."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -51,7 +49,7 @@ def read(directory: str, past_runs: t.Sequence[ChangingRun]) -> StartedRollback 
         started: StartedRollback = {"id": str(stored["id"]), "undoes": stored["undoes"], "nodes": {}}
         for name, node in stored["nodes"].items():
             started["nodes"][name] = t.cast(NodeRollback, {"id": started["id"], **node})
-    except (OSError, ValueError, KeyError, AttributeError, TypeError):
+    except OSError, ValueError, KeyError, AttributeError, TypeError:
         return None
     if any(run["id"] > started["id"] and not run["rollback"] for run in past_runs):
         return None

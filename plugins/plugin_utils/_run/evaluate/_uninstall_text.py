@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe what taking the collection off the nodes means for them. `_rollback_text` lists the files. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base import _text

@@ -7,8 +7,6 @@ A rollback undoes a run and all later ones. So it can only include the update's 
 the cluster since. Otherwise, an update to the previous commit reverts the code, and keeps the rest.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._observation._facts import Observations

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Choose the nodes that restart next, based on the outcomes of earlier waves. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster import guard

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What limits the work of a run: jobs, leases, seeds, and the effects on voters and leadership. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._base import _providers

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Probe a node that a task has skipped for its jobs, and start an ordinary run on it once it is free."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import time

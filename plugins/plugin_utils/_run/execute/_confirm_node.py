@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Confirm that the orchestrator which the run has started on a node still runs."""
 
-from __future__ import annotations
-
 import time
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide what to wait for and clean up at the end of a run, and list what went wrong. Pure."""
 
-from __future__ import annotations
-
 import re
 import typing as t
 

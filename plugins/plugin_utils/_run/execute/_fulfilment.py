@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compare the request with the nodes as the last check has found them, whatever the run's steps have reported. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._observation.schema import Observation

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detect a change of leader that has stopped halfway, with two leaders. Pure."""
 
-from __future__ import annotations
-
 from ..._base._outcome import NodeOutcome, OutcomeStatus
 from .._state import RunState
 from ..evaluate import _waves

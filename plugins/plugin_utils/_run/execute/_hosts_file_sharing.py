@@ -7,8 +7,6 @@ Any node that starts with its own name as `preferred_leader` makes itself the le
 a new leader once that has taken over, and the nodes only get a change of leader or voters once it has succeeded.
 """
 
-from __future__ import annotations
-
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._node import hosts_digest
 from ..._base._outcome import OutcomeStatus

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Combine the results of the tasks that install RingRift on a node into one step. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._node import secrets

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Do the housekeeping that `_housekeeping` has planned for a node."""
 
-from __future__ import annotations
-
 from ..._report._run_types import Housekeeping
 from ._modules import maintenance, node_config
 from ._node_steps import NodeSteps, StepFailed

@@ -3,14 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Start `ansible-playbook` again with the operator's own command line, so that a later run is an ordinary one."""
 
-from __future__ import annotations
-
 import json
+import os
 import subprocess
 import sys
 import typing as t
 
 from ansible import context
+
+from ..._base import _ansible_warnings
 
 OUTPUT_LINES = 5
 
@@ -31,6 +32,7 @@ def diagnose() -> str:
 def _execute(arguments: t.Sequence[str]) -> str:
     process = subprocess.run(
         [sys.executable, "-m", "ansible.cli.playbook", *arguments],
+        env={**os.environ, **_ansible_warnings.variables(os.environ)},
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

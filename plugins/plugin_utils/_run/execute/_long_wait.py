@@ -6,8 +6,6 @@
 The runs share no state but their reports. Each later one names the first in `run.continues`. All functions are pure.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds

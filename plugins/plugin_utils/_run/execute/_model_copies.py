@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Name the copies of missing models, and describe what a run has copied. Pure."""
 
-from __future__ import annotations
-
 import datetime
 import os
 import re
@@ -30,7 +28,7 @@ def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
 def copy_name(node: str, path: str, modified: float) -> str:
     """Return the file name of a copy. It differs for each training, and RingRift's promotion ignores it."""
     variant = os.path.basename(path).removeprefix("candidate_").removesuffix(".pth")
-    date = datetime.datetime.fromtimestamp(modified, datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ")
+    date = datetime.datetime.fromtimestamp(modified, datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
     return f"{COPY_PREFIX}{variant}_{date}_{re.sub(r'[^A-Za-z0-9.-]', '-', node)}.pth"
 
 

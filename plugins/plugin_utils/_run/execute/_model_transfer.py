@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copy a model from one machine to another, in parts. Either of them may be the controller."""
 
-from __future__ import annotations
-
 import contextlib
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The modules that a node's steps call, with the types of their arguments and results. The modules document both."""
 
-from __future__ import annotations
-
 import dataclasses
 import typing as t
 
@@ -18,12 +16,9 @@ from ....module_utils._service.busy import BusyPolicy
 from ..._base._task_results import AliveResult, BusyResult, ConfigResult, RestartResult, TaskResult, WatchdogsResult
 from ..._node_files._types import CheckoutArguments, ReleaseArguments
 
-_Arguments = t.TypeVar("_Arguments", bound=t.Mapping[str, object])
-Result = t.TypeVar("Result", bound=TaskResult)
-
 
 @dataclasses.dataclass(frozen=True)
-class Call(t.Generic[Result]):
+class Call[Result: TaskResult]:
     """A module's name with its arguments."""
 
     module: str
@@ -31,12 +26,12 @@ class Call(t.Generic[Result]):
 
 
 @dataclasses.dataclass
-class Module(t.Generic[_Arguments, Result]):
+class Module[Arguments: t.Mapping[str, object], Result: TaskResult]:
     """A module. Calling it only prepares the call, and omits arguments that are None or empty strings."""
 
     name: str
 
-    def __call__(self, arguments: _Arguments) -> Call[Result]:
+    def __call__(self, arguments: Arguments) -> Call[Result]:
         return Call(self.name, {name: value for name, value in arguments.items() if value not in (None, "")})
 
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of actions that run several modules on a node."""
 
-from __future__ import annotations
-
 import abc
 import dataclasses
 import shlex

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run modules on one node in sequence, and record them in its outcome."""
 
-from __future__ import annotations
-
 import abc
 import typing as t
 
@@ -14,7 +12,7 @@ from ..._base import _changes
 from ..._base._outcome import NodeOutcome, OutcomeStatus, StepName
 from ..._base._task_results import RestartResult, TaskResult
 from ..._report._run_types import NodeWork
-from ._modules import Call, Result, orchestrator_cordon
+from ._modules import Call, orchestrator_cordon
 
 # Runs a module on the node. It takes the module's name, its arguments, and whether to use check mode.
 ModuleCaller = t.Callable[[str, t.Mapping[str, object], bool], TaskResult]
@@ -28,7 +26,7 @@ class StepFailed(Exception):
         self.result = result
 
 
-def unless_failed(result: Result) -> Result:
+def unless_failed[Result: TaskResult](result: Result) -> Result:
     """Return the result of a module. Raises StepFailed."""
     common: TaskResult = result
     if common.get("failed") or common.get("unreachable"):
@@ -64,7 +62,7 @@ class NodeSteps(abc.ABC):
             "port": service["port"],
         }
 
-    def call(self, call: Call[Result], preview: bool = False) -> Result:
+    def call[Result: TaskResult](self, call: Call[Result], preview: bool = False) -> Result:
         """Run a module without recording it, or only predict its result if `preview` is set."""
         return t.cast(Result, self._call(call.module, call.arguments, preview or self.check_mode))
 
@@ -73,13 +71,13 @@ class NodeSteps(abc.ABC):
         if self.has_cordon and not self.check_mode:
             self.call(orchestrator_cordon({"state": state}))
 
-    def record(self, name: StepName, result: Result) -> Result:
+    def record[Result: TaskResult](self, name: StepName, result: Result) -> Result:
         """Record a step that has happened, and return its result."""
         self.log.append((name, result))
         self.outcome.steps += (_changes.step_from_result(self.node, name, result),)
         return result
 
-    def run_step(self, name: StepName, call: Call[Result]) -> Result:
+    def run_step[Result: TaskResult](self, name: StepName, call: Call[Result]) -> Result:
         """Run a module, and record it. Raises StepFailed."""
         return unless_failed(self.record(name, self.call(call)))
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide what happens before the restarts: the edit of the hosts file, and each node's preparation. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible.errors import AnsibleActionFail

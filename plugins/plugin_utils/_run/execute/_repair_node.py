@@ -6,8 +6,6 @@
 All nodes are prepared at once and without the guard, so nothing here may stop an orchestrator or a job.
 """
 
-from __future__ import annotations
-
 import time
 import typing as t
 

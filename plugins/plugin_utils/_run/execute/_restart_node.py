@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Restart one node, or roll it back. If it does not rejoin, `orchestrator_service` restores what ran before."""
 
-from __future__ import annotations
-
 import time
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Return a node to the files that it had before this run, because a node with the same change did not stay up."""
 
-from __future__ import annotations
-
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._service.operation import ServiceOptions
 from ..._base import _changes

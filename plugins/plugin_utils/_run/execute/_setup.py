@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Create the operator's settings file, and find the next step of the set-up."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

@@ -6,8 +6,6 @@
 They are not part of a report's history, because a scheduled check that begins during a task has the newer report.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import json
@@ -157,7 +155,7 @@ def read(path: str) -> list[Entry] | None:
         if stored[formats.KEY] != FORMAT:
             return None
         return [_checked(entry) for entry in stored["tasks"]]
-    except (OSError, ValueError, LookupError, TypeError, AttributeError):
+    except OSError, ValueError, LookupError, TypeError, AttributeError:
         return []
 
 

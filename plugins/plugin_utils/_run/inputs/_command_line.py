@@ -3,39 +3,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read from the command line of `ansible-playbook` what Ansible's variables do not show."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
-import pathlib
-import platform
 import re
-import shlex
-import shutil
-import sys
 import typing as t
 
 import yaml
-from ansible import constants as C
 from ansible import context
 from ansible.parsing.splitter import parse_kv
 
 from ....module_utils._node import secrets
-from ..._monitoring.chat._terminal import Terminal
 from ..._report import _request
+from ._invocation import COLLECTION_PREFIX, playbook_names
 
-# These tell Ansible where its configuration, the collection and the cluster are. None of them holds a secret.
-LOCATING_VARIABLES = (
-    "ANSIBLE_CONFIG",
-    "ANSIBLE_COLLECTIONS_PATH",
-    "ANSIBLE_INVENTORY",
-    "ANSIBLE_INVENTORY_ENABLED",
-    "ANSIBLE_VAULT_PASSWORD_FILE",
-    "P2P_DISTRIBUTED_HOSTS",
-)
-_COLLECTION_PREFIX = "ringrift.p2p."
-_PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
 _REPEATED = re.compile(r"(p2p|orchestrator)_\w+|ansible_(user|port|python_interpreter|ssh_private_key_file)")
 # A repair needs no message.
 _NOT_REPEATED = ("p2p_notify", "p2p_heartbeat_url")
@@ -43,54 +24,16 @@ _NOT_REPEATED = ("p2p_notify", "p2p_heartbeat_url")
 _FREE_TEXT = ("orchestrator_environment", "orchestrator_extra_args", "orchestrator_hosts_content")
 
 
-def playbook_names() -> list[str | None]:
-    """Return the name of each playbook on the command line, or None for one that is not this collection's."""
-    names: list[str | None] = []
-    for argument in context.CLIARGS.get("args") or ():
-        if argument.startswith(_COLLECTION_PREFIX):
-            names.append(argument.removeprefix(_COLLECTION_PREFIX).removesuffix(".yml"))
-        else:
-            path = pathlib.Path(argument).resolve()
-            names.append(path.stem if path.parent == _PLAYBOOKS else None)
-    return names
-
-
 def playbook_folder() -> str | None:
     """Return the folder of the collection's playbooks as the operator has typed it, or None if no path was typed."""
     arguments = zip(context.CLIARGS.get("args") or (), playbook_names())
-    paths = (argument for argument, name in arguments if name and not argument.startswith(_COLLECTION_PREFIX))
+    paths = (argument for argument, name in arguments if name and not argument.startswith(COLLECTION_PREFIX))
     return next((os.path.dirname(path) for path in paths), None)
 
 
 def respelled(text: str) -> str:
     """Return a text whose commands spell playbooks as the operator has."""
     return _request.respelled(text, playbook_folder())
-
-
-def inventory_options() -> str:
-    """Return this run's `-i` and `-e @FILE` options, for commands that the operator may copy.
-
-    Other options are omitted, because they may contain secrets.
-    """
-    inventories = context.CLIARGS.get("inventory") or ()
-    options = [] if list(inventories) == list(C.DEFAULT_HOST_LIST) else [("-i", str(value)) for value in inventories]
-    options += [("-e", value) for value in context.CLIARGS.get("extra_vars") or () if str(value).startswith("@")]
-    return shlex.join(word for pair in options for word in pair)
-
-
-def terminal() -> Terminal:
-    """Return what a new terminal needs to run a command as this run was started."""
-    # A run that another one has started has no program of its own.
-    candidates = (os.path.abspath(sys.argv[0]), sys.executable, shutil.which("ansible-playbook") or "")
-    folders = [os.path.dirname(path) for path in candidates]
-    return Terminal(
-        host=platform.node().removesuffix(".local"),
-        home=os.path.expanduser("~"),
-        folder=os.getcwd(),
-        programs=next((folder for folder in folders if os.path.isfile(f"{folder}/ansible-playbook")), ""),
-        environment={name: os.environ[name] for name in LOCATING_VARIABLES if os.environ.get(name)},
-        options=inventory_options(),
-    )
 
 
 def can_be_repeated() -> bool:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whose heartbeats a run waits for after its first check, which nodes it queries, and for how long. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import LEADER_STABLE_SECONDS, View

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the inputs of a run: the hosts file, the settings, the observations and the newest report. Pure."""
 
-from __future__ import annotations
-
 import fnmatch
 import re
 import typing as t

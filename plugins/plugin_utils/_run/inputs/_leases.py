@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether a run has acquired enough leases to do its work. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster import lease

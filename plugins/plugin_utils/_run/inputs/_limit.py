@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check the words after -l, because Ansible only warns about one that matches nothing, and then goes on. Pure."""
 
-from __future__ import annotations
-
 import contextlib
 import fnmatch
 import re

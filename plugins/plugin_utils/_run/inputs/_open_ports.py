@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Probe from the controller which orchestrators accept commands without a token on their public address."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import typing as t

@@ -7,8 +7,6 @@ A pause is written to a quorum of the voters (`module_utils/_cluster/pause.py`).
 refused if any voter has a pause. A voter that comes back with an old pause blocks runs too, until `resume` is run.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.pause import Pause

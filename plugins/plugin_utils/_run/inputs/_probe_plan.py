@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide which nodes a run queries about the cluster and what it asks for, and merge their responses. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import LEADER_STABLE_SECONDS, PeerStatus, View

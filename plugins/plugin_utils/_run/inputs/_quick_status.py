@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe the cluster from one sample of each node. It judges heartbeats by their age, and finds no causes. Pure."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import View

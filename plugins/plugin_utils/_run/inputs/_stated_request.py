@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the request of a run from what its playbook and its command line state."""
 
-from __future__ import annotations
-
 from ansible.plugins.action import ActionBase
 
 from ..._base import _providers

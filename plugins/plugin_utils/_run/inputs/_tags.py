@@ -10,8 +10,6 @@ In the operator's own playbook, a tag such as `restart` may be meant for other t
 repairs with `p2p_use_tags`. `--skip-tags` applies unless that is false, because skipping a repair changes nothing.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ..._findings import _findings

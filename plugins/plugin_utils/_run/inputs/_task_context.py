@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Give the action plugins of a run access to Ansible's settings and the operator's variables."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import functools
@@ -25,7 +23,6 @@ from ..._base._node_plan import NodePlan
 from ..._base._request import Playbook
 from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings
 from ..._base._task_results import ObserveResult
-from ..._base._template_safety import as_data
 from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
@@ -35,11 +32,9 @@ from ..._report import _mutes, _plan_file, _report_files
 from ..._report._run_types import RunPlan, RunSetup
 from ..._report._types import Report, SavedPlan
 from .._state import RunState
-from . import _command_line, _inputs, _limit, _pause, _tags, _task_settings, _typed_variables
+from . import _command_line, _inputs, _invocation, _limit, _pause, _tags, _task_settings, _typed_variables
 
 display = Display()
-
-_Value = t.TypeVar("_Value")
 
 
 class ControllerAction(ActionBase):
@@ -211,7 +206,7 @@ def _command_line_problems(
     task_vars: Variables, variables_by_host: t.Mapping[str, RawVariables]
 ) -> tuple[list[str], list[str]]:
     """Return the errors and the warnings about -e and -l. With a playbook of the operator, these may be for that."""
-    playbooks = list(filter(None, _command_line.playbook_names()))
+    playbooks = list(filter(None, _invocation.playbook_names()))
     if not playbooks or not _command_line.runs_only_this_collection():
         return [], []
     groups = _settings.to_builtin(task_vars.get("groups") or {})
@@ -269,7 +264,9 @@ def lock_patterns(value: object) -> list[str]:
     return [] if errors else list(valid[name])
 
 
-def parsed_secret(action: ActionBase, task_vars: Variables, name: str, parse: t.Callable[[object], _Value]) -> _Value:
+def parsed_secret[Value](
+    action: ActionBase, task_vars: Variables, name: str, parse: t.Callable[[object], Value]
+) -> Value:
     """Return what `parse` makes of a secret setting of the run, or of None if it is not set. Raises ValueError."""
     try:
         value = _rendered(action, _raw_options([name], task_vars).get(name))
@@ -291,7 +288,7 @@ def notify_failure(action: ActionBase, task_vars: Variables) -> None:
             report_settings["p2p_reports_directory"] = action._templar.template(task_vars["p2p_reports_directory"])
             reason = "The settings or the hosts file have an error."
             directory = _report_files.directory_of(report_settings)
-            _notify.notify(directory, url, _alerts.failed_check(reason), _command_line.terminal())
+            _notify.notify(directory, url, _alerts.failed_check(reason), _invocation.terminal())
 
 
 def _raw_options(options: t.Iterable[str], variables: Variables) -> dict[str, t.Any]:
@@ -367,8 +364,6 @@ class NodeSettingsReader:
         self._task, self._loader = action._task, action._loader
         hostvars = task_vars["hostvars"]
         self._inventory, self._manager = hostvars._inventory, hostvars._variable_manager
-        # The cluster, marked so that it is never templated. It is large, so it is converted only once.
-        self._cluster_as_data: object = None
         self._skips_restarts = "restart" in _repair_tags(task_vars).skip
 
     def __call__(
@@ -384,13 +379,7 @@ class NodeSettingsReader:
         templar = Templar(loader=self._loader, variables=variables)
         templates = {option: value for option, value in values.items() if templar.is_template(value)}
         if templates:
-            # The content of the hosts file must never be rendered.
-            self._cluster_as_data = as_data(cluster) if self._cluster_as_data is None else self._cluster_as_data
-            context = {
-                "p2p_observation": observation,
-                "p2p_node": as_data(node_plan),
-                "p2p_cluster": self._cluster_as_data,
-            }
+            context = {"p2p_observation": observation, "p2p_node": node_plan, "p2p_cluster": cluster}
             templar = Templar(loader=self._loader, variables={**variables, **context})
         for option, value in templates.items():
             try:

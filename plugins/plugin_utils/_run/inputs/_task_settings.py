@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Turn the request of a task's playbook, such as `update`, into the settings of a run. Pure."""
 
-from __future__ import annotations
-
 from ....module_utils._service import busy
 from ..._base._request import Playbook
 from ..._base._settings import TASKS, Settings

@@ -7,8 +7,6 @@ Every playbook refuses an unknown name. One that only reads may get the settings
 warns about a setting that it does not read.
 """
 
-from __future__ import annotations
-
 import re
 import typing as t
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find files in `group_vars` and `host_vars` that have settings of the collection, but that Ansible does not read."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import re

@@ -7,8 +7,6 @@ RingRift's gossip copies the newest hosts file to all nodes. So a run that gives
 file of the whole cluster, and the nodes within a small limit can't show that it is outdated.
 """
 
-from __future__ import annotations
-
 import typing as t
 
 from ....module_utils._cluster.view import View

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the launchd agents with which RingRift's installers run the orchestrator on a Mac."""
 
-from __future__ import annotations
-
 import contextlib
 import fnmatch
 import os
@@ -86,7 +84,7 @@ def read(home: str, pattern: str = ORCHESTRATORS) -> tuple[list[Agent], str | No
     folder, agents, error = os.path.join(home, FOLDER), [], None
     try:
         names = fnmatch.filter(os.listdir(folder), pattern)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return [], None
     except OSError as exc:
         return [], f"cannot look for its agent in {folder}: {exc.strerror}"
@@ -102,7 +100,7 @@ def read(home: str, pattern: str = ORCHESTRATORS) -> tuple[list[Agent], str | No
             agents.append(_parse(path, content))
         except (ValueError, ExpatError) as exc:
             error = f"{path} does not parse: {exc}"
-        except (LookupError, TypeError, AttributeError):
+        except LookupError, TypeError, AttributeError:
             error = f"{path} is no valid agent: check its ProgramArguments and EnvironmentVariables"
     return agents, error
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the log of an orchestrator on the controller, and find its process. The operator's Mac often leads too."""
 
-from __future__ import annotations
-
 import os
 import queue
 import sys

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Prove that the controller is a Mac of the hosts file, and observe its orchestrator and its checkout."""
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import os

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """List the controller's processes with `ps`, because a Mac has no /proc, and find the orchestrator's jobs."""
 
-from __future__ import annotations
-
 import os
 import re
 import typing as t

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Observe the Macs that a task is about, and add the decision about them to a run plan."""
 
-from __future__ import annotations
-
 import contextlib
 
 from ..._base._command import of_required_step
@@ -17,7 +15,7 @@ from ..._report._run_types import MacObstacle, RunPlan
 from .._state import RunState
 from ..evaluate import _waves
 from ..evaluate._survey import Survey
-from ..inputs import _command_line, _tags, _task_context
+from ..inputs import _invocation, _tags, _task_context
 from . import _local_mac, _mac_plan
 
 
@@ -35,7 +33,7 @@ def _only_repairs(state: RunState) -> bool:
     """Return whether the run is the playbook `stabilize` with all its repairs, and without a change of leader."""
     is_special = state.request.task != "stabilize" or state.request.leader
     is_partial = _tags.RepairSelection(state.setup["settings"].get("p2p_tags")).is_partial
-    return _command_line.playbook_names() == ["stabilize"] and not (is_special or is_partial)
+    return _invocation.playbook_names() == ["stabilize"] and not (is_special or is_partial)
 
 
 def _requests_leader(state: RunState) -> bool:

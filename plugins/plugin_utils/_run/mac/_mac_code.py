@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Move the Mac's checkout, which is the operator's working copy, and test its code. Failures raise OSError."""
 
-from __future__ import annotations
-
 import os
 
 from ....module_utils._node import command, secrets

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Give the Mac's agents and its hosts file the Mac's role, with backups. Failures raise OSError."""
 
-from __future__ import annotations
-
 import os
 import plistlib
 import shutil

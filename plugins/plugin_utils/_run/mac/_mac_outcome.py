@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find out what a run has done on the Macs, and what is left to do there. Pure."""
 
-from __future__ import annotations
-
 from ..._base import _changes, _text
 from ..._report._run_types import MacObstacle, MacPlan, RunPlan
 from ..._report._types import Progress

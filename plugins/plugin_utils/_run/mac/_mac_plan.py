@@ -7,8 +7,6 @@ Every check of a task decides anew. The first decision is the preview, the one a
 and the last one shows whether the request is fulfilled.
 """
 
-from __future__ import annotations
-
 import collections
 import shlex
 import typing as t

@@ -7,8 +7,6 @@ The restart is a process in a session of its own. Once it has begun, it finishes
 interrupted or killed, so the agent never stays unloaded.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

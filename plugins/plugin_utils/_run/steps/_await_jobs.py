@@ -3,12 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Take one step of the wait for a node's jobs."""
 
-from __future__ import annotations
-
 from ansible.plugins.action import ActionBase
 
 from ..._base._module_action import ActionResult, Variables
-from ..._base._template_safety import as_data
 from ..._report import _report_files
 from .._state import RunState
 from ..execute import _await_node, _long_wait
@@ -38,4 +35,4 @@ class AwaitJobs(ActionBase):
         )
         if wait.get("status") != earlier.get("status"):
             (_task_context.display.display if wait["finished"] else show)(wait["status"])
-        return {"changed": False, "finished": wait["finished"], "wait": as_data(wait)}
+        return {"changed": False, "finished": wait["finished"], "wait": wait}

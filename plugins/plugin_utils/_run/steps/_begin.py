@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Prepare a run: validate the settings and decide what to probe."""
 
-from __future__ import annotations
-
 import datetime
 import getpass
 import os
@@ -18,7 +16,7 @@ from ..._base._request import Request
 from ..._report import _history, _report_files, _reports_directory, _unfinished_runs
 from ..._report._run_types import RunSetup
 from .._state import RunState
-from ..inputs import _command_line, _inputs, _probe_plan, _stated_request, _task_context, _variable_files
+from ..inputs import _inputs, _invocation, _probe_plan, _stated_request, _task_context, _variable_files
 
 
 class Begin(_task_context.RunAction):
@@ -37,7 +35,7 @@ class Begin(_task_context.RunAction):
         task = _stated_request.task_of(self)
         settings = _task_context.validated_settings(self, task_vars, task)
         source = _task_context.hosts_file_path(self, task_vars)
-        now = datetime.datetime.now(datetime.timezone.utc)
+        now = datetime.datetime.now(datetime.UTC)
         run_id = now.strftime("%Y%m%dT%H%M%S.%fZ")
         report = _report_files.newest_report(_report_files.directory_of(settings), run_id)
         try:
@@ -67,7 +65,7 @@ class Begin(_task_context.RunAction):
             },
         }
         _reports_directory.prepare(_report_files.directory_of(settings))
-        playbooks = [name for name in _command_line.playbook_names() if name and name in _unfinished_runs.PLAYBOOKS]
+        playbooks = [name for name in _invocation.playbook_names() if name and name in _unfinished_runs.PLAYBOOKS]
         if playbooks and not self._task.check_mode:
             _unfinished_runs.mark(_report_files.directory_of(settings), playbooks[0], os.getppid())
         return {"changed": False, "_ansible_verbose_override": True, **setup}

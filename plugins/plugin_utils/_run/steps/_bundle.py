@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Pack the report of a run into an archive."""
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib
@@ -116,6 +114,6 @@ def _collection_version() -> str | None:
         try:
             content = yaml.safe_load((_COLLECTION / name).read_text(encoding="utf-8"))
             return str((content[part] if part else content)["version"])
-        except (OSError, ValueError, KeyError, TypeError, yaml.YAMLError):
+        except OSError, ValueError, KeyError, TypeError, yaml.YAMLError:
             continue
     return None

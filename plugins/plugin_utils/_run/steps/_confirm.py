@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Confirm that a restarted orchestrator has stayed up."""
 
-from __future__ import annotations
-
 from ..._base._module_action import Variables
 from .._state import RunState
 from ..execute._confirm_node import NodeConfirmation

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The base class of the two actions that offer the steps of this folder to the playbooks."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible.plugins.action import ActionBase

@@ -3,11 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copy missing models to the leader's machine."""
 
-from __future__ import annotations
-
 import contextlib
 import os
-import typing as t
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
@@ -16,7 +13,6 @@ from ....module_utils._node.changes import with_kinds
 from ....module_utils._node.model_copy import DISK_LIMIT
 from ..._base._module_action import ActionResult, Variables
 from ..._base._task_results import ModelCopy
-from ..._base._template_safety import as_data
 from ..._report._run_types import ModelFetch
 from .._state import RunState
 from ..execute import _model_copies, _model_transfer
@@ -40,7 +36,7 @@ class FetchModels(ActionBase):
         copies, staged = steps[self._task.args["step"]](state, node, variables["inventory_hostname"])
         done = _model_copies.changes(copies)
         result = {"changed": bool(done), "done": done, "done_on": state.model_fetch["leader"]}
-        return t.cast(ActionResult, as_data({**with_kinds(result), "copies": copies, "staged": staged}))
+        return {**with_kinds(result), "copies": copies, "staged": staged}
 
     def _download(self, state: RunState, node: Machine, name: str) -> tuple[list[ModelCopy], list[ModelCopy]]:
         """Return the outcome for each model of a node, and the models that now wait on the controller."""

@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check that a run has nodes to work on."""
 
-from __future__ import annotations
-
 from ansible.errors import AnsibleActionFail
 
 from ..._base import _settings
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
-from ..inputs import _command_line, _limit, _stated_request, _task_context
+from ..inputs import _command_line, _invocation, _limit, _stated_request, _task_context
 
 NO_CLUSTER = (
     "The inventory has no hosts of a cluster. Link your distributed_hosts.yaml to inventory/distributed_hosts.yaml "
@@ -31,7 +29,7 @@ class Preflight(_task_context.RunAction):
             raise AnsibleActionFail(NO_CLUSTER)
         if not is_own_limit or set(selected).intersection(groups["p2p"]):
             return {"changed": False}
-        if _limit.is_task_on_macs(_command_line.playbook_names(), selected, groups):
+        if _limit.is_task_on_macs(_invocation.playbook_names(), selected, groups):
             return {"changed": False}
         reasons = _task_context.rendered_variable(self, RunState.load(task_vars), selected, "p2p_excluded_reason")
         sentence = _command_line.respelled(_limit.why_no_node(limit, {name: reasons.get(name) for name in selected}))

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The steps with which the role `orchestrator` prepares a node for its restart."""
 
-from __future__ import annotations
-
 import typing as t
 
 from ansible.template import Templar

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Restart a node, or roll it back."""
 
-from __future__ import annotations
-
 from ..._base._module_action import Variables
 from .._state import RunState
 from ..evaluate import _node_work

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Restart the Mac that is the controller."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import os
@@ -14,7 +12,6 @@ from ansible.errors import AnsibleActionFail
 from ....module_utils._node import hosts_digest
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
-from ..._base._template_safety import as_data
 from ..._report._run_types import MacPlan
 from .._state import RunState
 from ..inputs import _inputs, _task_context
@@ -47,7 +44,7 @@ class RestartMac(_task_context.RunAction):
             order["stable_for"] = min(order["stable_for"], HANDOVER_STABLE_SECONDS)
         if self._task.check_mode:
             try:
-                return {"changed": True, "done": as_data(_mac_restart.preview(order))}
+                return {"changed": True, "done": _mac_restart.preview(order)}
             except (OSError, _local_mac.Elsewhere) as exc:
                 raise AnsibleActionFail(str(exc)) from exc
         if not state.leases.get("held"):
@@ -55,13 +52,13 @@ class RestartMac(_task_context.RunAction):
         result = _mac_restart.run_detached(order)
         if result.get("failed") and result.get("changed"):
             result["is_down"] = not _responds(order["name"], mac["port"])
-        return dict(as_data(result))
+        return dict(result)
 
 
 def _responds(name: str, port: int) -> bool:
     try:
         return _local_mac.request(_local_mac.agent_of(name), port, "/health") is not None
-    except (OSError, _local_mac.Elsewhere):
+    except OSError, _local_mac.Elsewhere:
         return False
 
 

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Revert this run's change on a node."""
 
-from __future__ import annotations
-
 from ..._base._module_action import Variables
 from .._state import RunState
 from ..execute._node_action import NodeAction, module_caller

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Install the scheduled check."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys
@@ -12,9 +10,8 @@ import sys
 from ansible.errors import AnsibleActionFail
 
 from ..._base._module_action import ActionResult, Variables
-from ..._base._template_safety import as_data
 from ..._monitoring import _schedule, _schedule_trial, _schedulers, _webhook
-from ..inputs import _command_line, _task_context
+from ..inputs import _command_line, _invocation, _task_context
 
 
 class ScheduleCheck(_task_context.RunAction):
@@ -29,7 +26,7 @@ class ScheduleCheck(_task_context.RunAction):
             home=os.path.expanduser("~"),
             folder=os.getcwd(),
             ansible_playbook=os.path.abspath(sys.argv[0]),
-            options=_command_line.inventory_options(),
+            options=_invocation.inventory_options(),
             environment=os.environ,
         )
         try:
@@ -65,10 +62,7 @@ class ScheduleCheck(_task_context.RunAction):
             _schedulers.write_crontab(crontab)
         if self._task.check_mode and diffs:
             notes.append("That would be the result. Check mode has not tried or changed anything.")
-        return {
-            "changed": bool(diffs),
-            **as_data({"lines": [*lines, *notes], "diff": diffs if self._task.diff else []}),
-        }
+        return {"changed": bool(diffs), "lines": [*lines, *notes], "diff": diffs if self._task.diff else []}
 
 
 def _diff(name: str, before: str, after: str) -> dict[str, str]:

@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Do the controller's part of `setup` and `uninstall`."""
 
-from __future__ import annotations
-
 import os
 
 from ansible.errors import AnsibleActionFail

@@ -3,13 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe the nodes in one table."""
 
-from __future__ import annotations
-
 import time
 
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
-from ..._base._template_safety import as_data
 from ..._report import _report_files
 from .._state import RunState
 from ..inputs import _command_line, _inputs, _quick_status, _task_context
@@ -31,4 +28,4 @@ class Status(_task_context.RunAction):
                 _report_files.write_status(directory, run_id, lines)
         except OSError as exc:
             _task_context.display.warning(f"The status could not be saved: {exc}")
-        return {"changed": False, "lines": as_data(lines)}
+        return {"changed": False, "lines": lines}

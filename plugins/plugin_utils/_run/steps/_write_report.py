@@ -3,8 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Write the report of a run on the controller."""
 
-from __future__ import annotations
-
 import datetime
 import os
 import typing as t
@@ -15,7 +13,7 @@ from ansible.errors import AnsibleActionFail
 from ..._base import _changes
 from ..._base._module_action import ActionResult, Variables
 from ..._base._settings import TASKS, ReportSettings
-from ..._monitoring import _notify, _schedule_trial
+from ..._monitoring import _notify, _schedule_trial, _startup_alert
 from ..._monitoring._notify import NotificationOutcome
 from ..._report import (
     _evidence,
@@ -33,7 +31,7 @@ from .._state import RunState
 from ..evaluate import _rollback, _update_runs, _waves
 from ..execute import _finalize, _fulfilment, _later_runs, _long_wait, _model_copies, _soak
 from ..execute._task_memory import TaskMemory
-from ..inputs import _command_line, _inputs, _stated_request, _task_context
+from ..inputs import _command_line, _inputs, _invocation, _stated_request, _task_context
 from ..mac import _mac_outcome
 
 
@@ -80,7 +78,7 @@ class WriteReport(_task_context.ControllerAction):
         self, report: Report, settings: ReportSettings, task_vars: Variables
     ) -> NotificationOutcome | None:
         """Send the chat message, if one is due."""
-        _notify.mark_handled()
+        _startup_alert.mark_handled()
         try:
             url = None if self._task.check_mode else _task_context.webhook_url(self, task_vars)
         except ValueError as exc:
@@ -88,7 +86,7 @@ class WriteReport(_task_context.ControllerAction):
         if not url:
             return None
         directory, report = _report_files.directory_of(settings), _report_files.with_stored_history(report, settings)
-        return _notify.notify(directory, url, report, _command_line.terminal(), is_trial=_schedule_trial.is_running())
+        return _notify.notify(directory, url, report, _invocation.terminal(), is_trial=_schedule_trial.is_running())
 
     def _send_heartbeat(
         self, report: Report, message: NotificationOutcome | None, task_vars: Variables
@@ -117,7 +115,7 @@ class WriteReport(_task_context.ControllerAction):
             "started": setup["run"]["started"],
             "user": setup["run"]["user"],
             "controller": setup["run"]["controller"],
-            "finished": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
+            "finished": datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
             "revision": judgement["digest"],
             "request": request.stored(),
             "limit": ",".join(request.nodes),
@@ -127,7 +125,7 @@ class WriteReport(_task_context.ControllerAction):
             "plan_moved": bool(judgement.get("moved")),
             "refused": bool(judgement["refused"] and judgement["before"]["problems"]) and not judgement["touched"],
             "other_run": state.leases.get("other_run") or "",
-            "given": _command_line.inventory_options(),
+            "given": _invocation.inventory_options(),
             "secret_options": _stated_request.typed_settings()[1],
             "busy": setup["settings"]["p2p_busy"],
             "selfplay": judgement["selfplay"],

@@ -428,7 +428,6 @@ def test_a_faulty_hosts_file_is_reported_once(tmp_path, text):
         (tmp_path / "inventory" / "distributed_hosts.yaml").write_text(text)
     done = ansible(tmp_path, "playbook", "playbooks/diagnose.yml")
     assert done.returncode != 0 and done.stdout == ""
-    # Before ansible-core 2.19 long lines are folded, within words too.
     output = "".join(done.stderr.split())
     sentence = "can'tberead:" if text is None else "can'tbeused:"
     assert output.count(sentence) == output.count("Failedtoparse") == 1, done.stderr
@@ -444,7 +443,6 @@ def test_a_hosts_file_that_is_not_a_regular_file_is_refused_at_once(folder, kind
     path = folder / "odd.yaml"
     {"pipe": os.mkfifo, "folder": os.mkdir, "loop": lambda place: place.symlink_to(place)}[kind](path)
     done = ansible(folder, "inventory", "-i", "p2p.yml", "--list", P2P_DISTRIBUTED_HOSTS=str(path))
-    # Before ansible-core 2.19 long lines are folded, within words too.
     text = "".join(done.stderr.split())
     assert (
         done.returncode != 0 and f"can't be read: {path}: {reason}".replace(" ", "") in text and "Traceback" not in text

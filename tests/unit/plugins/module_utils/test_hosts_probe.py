@@ -34,9 +34,12 @@ def test_candidates_are_tried_at_once_and_within_their_time() -> None:
     def orchestrator(path: str, headers: t.Any) -> t.Any:
         return {"node_id": "a", "timestamp": time.time() - 100}
 
-    with answering(orchestrator) as good, answering(lambda path, headers: {"hello": 1}) as other, answering(
-        lambda path, headers: 503
-    ) as bad, contextlib.ExitStack() as stack:
+    with (
+        answering(orchestrator) as good,
+        answering(lambda path, headers: {"hello": 1}) as other,
+        answering(lambda path, headers: 503) as bad,
+        contextlib.ExitStack() as stack,
+    ):
         slow = [stack.enter_context(silent()) for _number in range(20)]
         dead = unused()
         started = time.monotonic()

@@ -177,8 +177,9 @@ def test_lease_files(tmp_path):
     with _lease.exclusive(path, 1):
         assert _lease.read_lease(path) is None
         _lease.write_lease(path, lease())
-        with pytest.raises(BlockingIOError, match="still working on this node after 0.1 s"), _lease.exclusive(
-            path, 0.1
+        with (
+            pytest.raises(BlockingIOError, match="still working on this node after 0.1 s"),
+            _lease.exclusive(path, 0.1),
         ):
             raise AssertionError("two at once")
     assert _lease.read_lease(path) == {**lease(), "format": 1}

@@ -252,7 +252,7 @@ def interpreters() -> list[str]:
             sys.executable,
         )
 
-    return sorted({first(range(8, 14)), first(range(13, 7, -1))})
+    return sorted({first(range(10, 16)), first(range(15, 9, -1))})
 
 
 @pytest.mark.parametrize("interpreter", interpreters())

@@ -15,9 +15,9 @@ COUNTS = """
 import collections, json, sys, zipimport
 compiled, really = collections.Counter(), zipimport._compile_source
 
-def counted(path, source):
+def counted(path, *others):
     compiled[path.rpartition("ringrift_node/")[2]] += 1
-    return really(path, source)
+    return really(path, *others)
 
 zipimport._compile_source = counted
 sys.path.insert(0, sys.argv[1])

@@ -226,7 +226,7 @@ def test_a_program_that_a_user_could_replace_runs_as_that_user(tmp_path: pathlib
         installed.engine_versions(files, str(tmp_path / "as"), str(python), None)
 
 
-@pytest.mark.parametrize("version", ["3.8", "3.9", "3.10", "3.11", "3.12", "3.13"])
+@pytest.mark.parametrize("version", ["3.10", "3.11", "3.12", "3.13", "3.14", "3.15"])
 def test_engine_versions_come_from_the_orchestrators_interpreter(version: str, tmp_path: pathlib.Path) -> None:
     for name, number in (("pysyncobj", "0.3.12"), ("swim_p2p", "1.2.6")):
         tree(tmp_path, {f"lib/{name}-{number}.dist-info/METADATA": f"Name: {name}\nVersion: {number}\n"})

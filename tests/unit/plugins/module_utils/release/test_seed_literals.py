@@ -175,7 +175,7 @@ def test_every_assignment_is_found_with_line_and_scope():
         (b"SEEDS = [\n", "line"),
         (b"# coding: utf-8\nSEEDS = ['\xff']\n", "decoded"),
         (b"# coding: no-such-thing\nSEEDS = []\n", "decoded"),
-        (b"SEEDS = [] \0\n", "pars"),
+        (b"SEEDS = [] \0\n", "null bytes"),
     ],
 )
 def test_unreadable_source_is_one_error_with_a_reason(source, message):

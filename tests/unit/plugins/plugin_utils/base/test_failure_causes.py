@@ -78,9 +78,9 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
         ("mkdir: cannot create directory: No space left on device\nlast words", "No space", "df -h"),
         ("root@h: Permission denied (publickey).", "denied", "ssh_key"),
         ("/bin/sh: 1: /usr/bin/python3: not found", "python3", "ansible_python_interpreter"),
-        ("SyntaxError: future feature annotations is not defined", "future", "3.8"),
+        ("SyntaxError: future feature annotations is not defined", "future", "3.10"),
         ("mux_client_request_session: read from master failed: Broken pipe", "master", "console"),
-        ("Data could not be sent to remote host: [Errno 32] Broken pipe", "pipe", "3.8"),
+        ("Data could not be sent to remote host: [Errno 32] Broken pipe", "pipe", "3.10"),
         ("/usr/bin/env: 'python3': No such file or directory", "python3", "ansible_python_interpreter"),
         ('Load key "/k": bad permissions\nroot@h: Permission denied (publickey).', "bad permissions", "chmod 600"),
         ("no such identity: /k\nroot@h: Permission denied (publickey).", "no such identity", "ssh_key"),
@@ -106,7 +106,7 @@ def test_the_cause_is_found_anywhere_in_the_output(output, line, way_out):
     assert line in failure.message and way_out in failure.cause.remedy
 
 
-@pytest.mark.parametrize(("error", "remedy"), [("SyntaxError: invalid syntax", "3.8"), ("", "getent passwd")])
+@pytest.mark.parametrize(("error", "remedy"), [("SyntaxError: invalid syntax", "3.10"), ("", "getent passwd")])
 def test_the_cause_of_a_module_that_could_not_run_does_not_depend_on_our_message(error, remedy):
     crashed = {"failed": True, "module_stdout": "", "module_stderr": error, "rc": 1}
     for result in (crashed, {**_module_output.filter_result(crashed, ()), "msg": "other words"}):

@@ -14,7 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _r
 
 
 class Vaulted:
-    """An inline `!vault` value of ansible-core before 2.19, which is not a string but converts to one."""
+    """An inline `!vault` value, which is not a string but converts to one."""
 
     def __init__(self, text):
         self.text = text
