@@ -17,6 +17,7 @@ import itertools
 import signal
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import launch
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import GENERATION_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.internal_jobs import OwnWork
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
@@ -364,7 +365,7 @@ class Original(Part):
 
     def capture(self, pid):
         generation = Processes(self.node).generation_of(pid)
-        variable = f"{local_processes.GENERATION}={generation}" if generation else ""
+        variable = f"{GENERATION_VARIABLE}={generation}" if generation else ""
         return {"environ_base64": base64.b64encode(variable.encode()).decode()}
 
     def record(self, orchestrator):
@@ -385,7 +386,7 @@ class Original(Part):
         return Mechanism("cron", "/etc/crontab") if has_cron else None
 
     def launch(self, orchestrator):
-        self.node.spawn(launch.environment(orchestrator).get(local_processes.GENERATION), INIT)
+        self.node.spawn(launch.environment(orchestrator).get(GENERATION_VARIABLE), INIT)
 
     def launch_directly(self, orchestrator):
         self.launch(orchestrator)

@@ -15,6 +15,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_di
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SETTINGS_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes import PublicProcess
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings, _paths, _role_options
@@ -218,7 +219,7 @@ def cluster(text: str, leader: str | None = None) -> dict[str, dict]:
             argv=["python3", "scripts/p2p_orchestrator.py"],
         )
         seen["running"]["environment"].update(node.environment())
-        seen["running"]["environment"][_operator_settings.VARIABLE] = _operator_settings.digest(node.settings)
+        seen["running"]["environment"][SETTINGS_VARIABLE] = _operator_settings.digest(node.settings)
         hosts_path = f"{node.settings['path']}/config/distributed_hosts.yaml"
         seen["hosts_file"].update(
             path=hosts_path,
@@ -244,3 +245,10 @@ def with_token(observed):
     for item in observed.values():
         item["observation"]["token"] = {"configured": True, "fingerprint": process.fingerprint(TOKEN)}
     return observed
+
+
+def today(observed):
+    """Give the nodes today's version of RingRift, which always has a token."""
+    for item in observed.values():
+        item["observation"]["orchestrator"]["has_access_policy"] = True
+    return with_token(observed)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 import typing as t
 
-from . import http, self_report
+from . import api, http, self_report
 from .view import Role
 
 POLL_INTERVAL = 0.5
@@ -51,7 +51,7 @@ def follow(
             next_query = time.monotonic() + CANDIDATE_INTERVAL
             if leading:
                 stable_at, deadline = next_query + STABLE_SECONDS, extended_deadline
-        _status, health, error = http.get_json(address, "/health", REQUEST_TIMEOUT)
+        _status, health, error = api.health(address, REQUEST_TIMEOUT)
         role, reported_leader = t.cast(Role, (health or {}).get("role")), (health or {}).get("leader_id")
         if role == "leader":
             # Only the quorum guard may decide that a leader steps down.
@@ -59,7 +59,7 @@ def follow(
         if isinstance(reported_leader, str) and reported_leader and reported_leader != leader:
             if not check_mode:
                 token = find_token()
-                _status, _body, error = http.post_json(address, "/election/reset", {}, REQUEST_TIMEOUT, token)
+                _status, _body, error = api.reset_election(address, REQUEST_TIMEOUT, token)
                 if error:
                     return FollowResult(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
             cleared = list(dict.fromkeys([*cleared, reported_leader]))
@@ -73,7 +73,7 @@ def follow(
 def _leads(name: str, addresses: t.Sequence[str], has_led: bool) -> bool:
     """Return whether a node responds as leader. Without a response, its last known state counts."""
     for address in addresses:
-        status = http.get_json(address, "/status", CANDIDATE_TIMEOUT)[1]
+        status = api.status(address, CANDIDATE_TIMEOUT)[1]
         if status and status.get("node_id") == name:
             return status.get("role") == "leader" or self_report.leads_raft(status)
     return has_led

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 import typing as t
 
-from . import http
+from . import api, http
 from .view import ClusterMonitor, SampleRound, check_stability, reduce_sample
 
 # The last follower may adopt its leader a whole heartbeat interval after the voters have become stable.
@@ -63,7 +63,7 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, objec
     rounds: list[SampleRound] = []
     while True:
         started = time.monotonic()
-        sampled = http.sample_round(endpoints, parameters["request_timeout"], time.monotonic)
+        sampled = api.sample_round(endpoints, parameters["request_timeout"], time.monotonic)
         sampled["nodes"] = {name: reduce_sample(sample) for name, sample in sampled["nodes"].items()}
         if not rounds:
             resume(watch, parameters, sampled)

@@ -6,7 +6,7 @@
 An address is `host:port`, `[v6]:port` or `host` (port 8770). Proxies in the environment are ignored, because nodes
 connect to each other directly.
 
-Reading needs no token, and the token is never sent to another machine, because it would travel unencrypted.
+`api` has the routes. The token is never sent to another machine, because it would travel unencrypted.
 """
 
 from __future__ import annotations
@@ -26,22 +26,15 @@ import typing as t
 
 from .._node import files, secrets
 from .._node.address import join_host_port, kind, split_host_port
-from .view import ErrorKind, Json, RawSample, SampleRound, reduce_sample
+from .view import ErrorKind, Json
 
 DEFAULT_PORT = 8770
 # RingRift's `/status` is 40 kB or more. A response above this limit does not come from an orchestrator.
 MAXIMUM_BODY = 4 * 1024 * 1024
 _BUFFER_SIZE = 256 * 1024
-# The sample is usable without this query, and must not get old while it waits.
-_LEADER_QUERY_TIMEOUT = 0.5
 # An event loop is woken at most this many times, with this many seconds in between.
 _WAKE_COUNT, _WAKE_INTERVAL = 30, 0.1
 _JSON_HEADERS = {"Accept": "application/json"}
-# No orchestrator has this route, so a request to it can't change anything.
-_UNKNOWN_PATH = "/ringrift-p2p-token-check"
-# A request for RingRift's `/health` starts a scan of its machine, unless one has finished in the last 5 s. If all nodes
-# send one at once, as many scans run in parallel. This route reports the name and the time from memory.
-_UPSTREAM_IDENTITY_PATH = "/status/parallelism"
 _REFUSAL_ERRNOS = (errno.ECONNREFUSED, errno.EHOSTUNREACH, errno.ENETUNREACH)
 
 # A response is `(HTTP status, body, error)`.
@@ -234,9 +227,9 @@ def _epoch_seconds(date: str | None) -> float | None:
         return None
 
 
-def get(address: str, path: str, timeout: float) -> Response:
+def get(address: str, path: str, timeout: float, sock: socket.socket | None = None) -> Response:
     """Send a GET request. `timeout` covers the name lookup, the connection and the whole response."""
-    return _request("GET", address, path, timeout, _JSON_HEADERS)
+    return _request("GET", address, path, timeout, _JSON_HEADERS, sock=sock)
 
 
 def is_own(address: str) -> bool:
@@ -255,37 +248,21 @@ def is_own(address: str) -> bool:
         return False
 
 
-def get_json(address: str, path: str, timeout: float) -> HttpResponse:
-    """Send a GET request, for a caller that needs neither the kind of an error nor the server's clock."""
-    return get(address, path, timeout)[:3]
+def _authorization(address: str, token: str | None) -> dict[str, str]:
+    if token and not is_own(address):
+        raise ValueError(f"{address}: the token is not sent to another machine")
+    return {"Authorization": f"Bearer {token}"} if token else {}
+
+
+def get_json(address: str, path: str, timeout: float, token: str | None = None) -> HttpResponse:
+    """Send a GET request. Raises ValueError if a `token` would go to another machine."""
+    return _request("GET", address, path, timeout, {**_JSON_HEADERS, **_authorization(address, token)})[:3]
 
 
 def post_json(address: str, path: str, body: object, timeout: float, token: str | None = None) -> HttpResponse:
     """Send a POST request with a JSON body. Raises ValueError if a `token` would go to another machine."""
-    headers = {"Accept": "application/json", "Content-Type": "application/json"}
-    if token:
-        if not is_own(address):
-            raise ValueError(f"{address}: the token is not sent to another machine")
-        headers["Authorization"] = f"Bearer {token}"
+    headers = {**_JSON_HEADERS, "Content-Type": "application/json", **_authorization(address, token)}
     return _request("POST", address, path, timeout, headers, json.dumps(body).encode())[:3]
-
-
-def rejects(address: str, timeout: float, token: str | None = None) -> bool | None:
-    """Return whether RingRift's orchestrator rejects POST requests with this token, or without any. None if unknown.
-
-    It checks the token before it looks up the route.
-    """
-    status = post_json(address, _UNKNOWN_PATH, {}, timeout, token)[0]
-    return status == 401 if status in (401, 404) else None
-
-
-def loop_delay(address: str, timeout: float) -> float:
-    """Return how many seconds the event loop takes to answer a request that causes no work, up to `timeout`."""
-    connection, sock = _open(address, timeout, keep=True)
-    started = time.monotonic()
-    if connection.opened:
-        _request("GET", address, _UNKNOWN_PATH, timeout, _JSON_HEADERS, sock=sock)
-    return time.monotonic() - started
 
 
 class ConnectResult(t.NamedTuple):
@@ -301,7 +278,7 @@ class ConnectResult(t.NamedTuple):
 
 def try_connect(address: str, timeout: float) -> ConnectResult:
     """Try to open a TCP connection, and close it again."""
-    return _open(address, timeout)[0]
+    return open_connection(address, timeout)[0]
 
 
 def keep_awake(address: str) -> None:
@@ -321,7 +298,8 @@ def keep_awake(address: str) -> None:
         threading.Thread(target=wake, daemon=True).start()
 
 
-def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResult, socket.socket | None]:
+def open_connection(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResult, socket.socket | None]:
+    """Open a TCP connection. With `keep`, also return its socket, which `get` closes."""
     try:
         sock = _connect(address, time.monotonic() + timeout)
     except (OSError, ValueError) as error:
@@ -330,65 +308,3 @@ def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResu
     if not keep:
         sock.close()
     return ConnectResult(True), sock
-
-
-def identify(address: str, timeout: float, is_upstream: bool) -> tuple[ConnectResult, float, Response]:
-    """Query an orchestrator's name and time. Return the connection result, the connect time and the response.
-
-    `is_upstream` says that it is probably RingRift's. Then `/health` is only requested if it lacks a cheaper route.
-    """
-    started = time.monotonic()
-    connection, sock = _open(address, timeout, keep=True)
-    connect_seconds = time.monotonic() - started
-    if sock is None:
-        return connection, connect_seconds, Response(None, None, connection.error, connection.error_kind)
-    remaining = max(0.1, timeout - connect_seconds)
-    path = _UPSTREAM_IDENTITY_PATH if is_upstream else "/health"
-    response = _request("GET", address, path, remaining, _JSON_HEADERS, sock=sock)
-    is_complete = response.error is None and {"node_id", "timestamp"} <= (response.body or {}).keys()
-    if is_upstream and response.status is not None and not is_complete:
-        # It gets the same time again, so that the first request can't make a slow node look dead.
-        response = _request("GET", address, "/health", remaining, _JSON_HEADERS)
-    return connection, connect_seconds, response
-
-
-def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic) -> RawSample:
-    """Take one sample of a node, and try its `addresses` in order.
-
-    `/status` has everything that a view needs, so `/health` is only requested if `/status` returns an error, or if it
-    may be outdated: RingRift's orchestrator caches it for 5 s, which prolongs a follower's short gaps without a leader.
-    """
-    sample: RawSample = {"time": 0.0, "clock": None, "status": None, "health": None, "error": None, "error_kind": None}
-    errors, kinds = [], []
-    for address in addresses:
-        status = get(address, "/status", timeout)
-        if status.error is None:
-            sample = {**sample, "time": now(), "clock": status.clock, "status": status.body}
-            facts = reduce_sample(sample)
-            if facts["role"] == "follower" and facts["leader_id"] is None:
-                health = get(address, "/health", min(timeout, _LEADER_QUERY_TIMEOUT))
-                sample["health"] = None if health.error else health.body
-            return sample
-        errors.append(f"/status of {status.error}")
-        kinds.append(status.error_kind)
-        # There was no response at all. Requesting `/health` would take more time, while the samples of other nodes age.
-        if status.status is None:
-            continue
-        health = get(address, "/health", timeout)
-        if health.error is None:
-            sample["error"], sample["error_kind"] = errors[-1], status.error_kind
-            return {**sample, "time": now(), "clock": health.clock, "health": health.body}
-        errors.append(f"/health of {health.error}")
-        kinds.append(health.error_kind)
-    # A process may be blocked at one address, whatever has happened at the others.
-    sample["error_kind"] = "timed_out" if "timed_out" in kinds else kinds[-1] if kinds else "other"
-    return {**sample, "time": now(), "error": "; ".join(errors) or "no address known"}
-
-
-def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> SampleRound:
-    """Sample all nodes in parallel."""
-    from concurrent.futures import ThreadPoolExecutor  # Imported here, because observing a node does not need it.
-
-    with ThreadPoolExecutor(32) as pool:
-        responses = pool.map(lambda name: sample_node(endpoints[name], timeout, now), endpoints)
-        return {"time": now(), "nodes": dict(zip(endpoints, responses))}

@@ -9,7 +9,7 @@ import time
 import typing as t
 
 from .._node import address
-from . import http, parallel, self_report, work_queue
+from . import api, http, parallel, self_report, work_queue
 from . import view as views
 from .heartbeats import MAX_CLOCK_SKEW, RECENT_HEARTBEAT_SECONDS, HeartbeatTracker
 from .stall_watch import StallWatch
@@ -324,7 +324,7 @@ def sample_view(
         if samples and samples[-1]["answers"]:
             stalls.measure(SAMPLE_TIMEOUT)
         stalls.requested()
-        response = http.sample_node([node_address], SAMPLE_TIMEOUT)
+        response = api.sample_node([node_address], SAMPLE_TIMEOUT)
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
         sample = views.reduce_sample(response)
@@ -368,13 +368,13 @@ def sample_view(
     # For an unresponsive node, sampling has already tried `/health` where that could help. Another request would only
     # cost time.
     if view["answers"] or any(sample["answers"] for sample in samples[-MIN_FAILED_SAMPLES:]):
-        _code, health, health_error, health_error_kind, _clock = http.get(node_address, "/health", SAMPLE_TIMEOUT)
+        _code, health, health_error, health_error_kind, _clock = api.timed_health(node_address, SAMPLE_TIMEOUT)
         health = health if health_error is None else None
     forced = bool(status["forced_leader_override"]) if "forced_leader_override" in status else None
     unexpected = {name: _peer_address(status, name) for name in watch.live - watch.expected if watch.expected}
     errors = (sample["error"] for sample in samples if sample["answers"])
     status_error = None if status else next(errors, None)
-    requires_token = http.rejects(node_address, SAMPLE_TIMEOUT) if health is not None else None
+    requires_token = api.rejects(node_address, SAMPLE_TIMEOUT) if health is not None else None
     is_leader = view["role"] == "leader" and reads_queue
     queue, queue_error, models = None, None, None
     if health and is_leader:
@@ -423,13 +423,15 @@ def _peer_address(status: Json, name: str) -> str:
     return address.join_host_port(host, port) if isinstance(host, str) and isinstance(port, int) else ""
 
 
-def probe_candidate(candidate: str, timeout: float, is_upstream: bool = False) -> tuple[CandidateResult, float | None]:
-    """Probe a candidate with a TCP connection and then a query of its name. See `http.identify` for the parameters.
+def probe_candidate(
+    candidate: str, timeout: float, has_cheap_route: bool = False
+) -> tuple[CandidateResult, float | None]:
+    """Probe a candidate with a TCP connection and then a query of its name. See `api.identify` for the parameters.
 
     Returns the result, and how far this node's clock is ahead of the candidate's.
     """
     started = time.time()
-    connection, connect_seconds, response = http.identify(candidate, timeout, is_upstream)
+    connection, connect_seconds, response = api.identify(candidate, timeout, has_cheap_route)
     before, after = started + connect_seconds, time.time()
     body, error, error_kind = response.body or {}, response.error, response.error_kind
     if error is None and not isinstance(body.get("node_id"), str):
@@ -452,7 +454,7 @@ def probe_candidates(
     candidates: t.Sequence[str],
     on_tailscale: bool = True,
     timeout: float = CANDIDATES_TIMEOUT,
-    is_upstream: bool = False,
+    has_cheap_route: bool = False,
 ) -> tuple[dict[str, CandidateResult], dict[str, float | None]]:
     """Probe all candidates in parallel, and retry those that fail. Return the results and the clock offsets.
 
@@ -462,7 +464,7 @@ def probe_candidates(
     pending = list(dict.fromkeys(candidates))
     for attempt, delay in enumerate((0.0, *RETRY_DELAYS), 1):
         time.sleep(delay)
-        for candidate, (result, offset) in _try_all(pending, timeout, is_upstream).items():
+        for candidate, (result, offset) in _try_all(pending, timeout, has_cheap_route).items():
             refused = result["refused"] and (attempt == 1 or results[candidate][0]["refused"])
             results[candidate] = {**result, "tries": attempt, "refused": refused}, offset
         pending = [candidate for candidate in pending if not results[candidate][0]["health"]]
@@ -474,12 +476,12 @@ def probe_candidates(
 
 
 def _try_all(
-    candidates: t.Sequence[str], timeout: float, is_upstream: bool
+    candidates: t.Sequence[str], timeout: float, has_cheap_route: bool
 ) -> dict[str, tuple[CandidateResult, float | None]]:
     deadline = time.monotonic() + timeout
     # A candidate whose turn comes after the deadline counts as timed out.
     results = parallel.map_in_threads(
-        lambda candidate: probe_candidate(candidate, deadline - time.monotonic(), is_upstream),
+        lambda candidate: probe_candidate(candidate, deadline - time.monotonic(), has_cheap_route),
         candidates,
         MAXIMUM_THREADS,
     )

@@ -11,7 +11,7 @@ import os
 import time
 import typing as t
 
-from . import http
+from . import api
 
 # A longer delay is a stall. RingRift's orchestrator blocks for a second in every 30 when it is healthy.
 STALL_SECONDS = 2.5
@@ -51,7 +51,7 @@ class StallWatch:
     def measure(self, timeout: float) -> None:
         """Send a request that causes no work. If it times out, the stall lasts until `responded` is called."""
         cpu_waits_before = self._cpu_waits()
-        delay = http.loop_delay(self._address, timeout)
+        delay = api.loop_delay(self._address, timeout)
         self._blocked = _Start(time.monotonic() - delay, cpu_waits_before)
         if delay < timeout:
             self._end_stall()

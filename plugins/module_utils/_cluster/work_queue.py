@@ -1,11 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Summarizes the work queue of RingRift's leader, and lists the models that it has.
-
-It reads `/work/history` and `/models/inventory`. Several other GET routes take or expire work, and `/work/metrics`
-blocks the event loop.
-"""
+"""Summarizes the work queue of RingRift's leader, and lists the models that it has."""
 
 from __future__ import annotations
 
@@ -16,7 +12,8 @@ import typing as t
 
 from .._node import secrets
 from .._node.model_files import COPY_PREFIX
-from . import http, parallel
+from .._ringrift.layout import CANDIDATE_PREFIX
+from . import api, http, parallel
 from .view import Json, as_mapping, epoch_seconds
 
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
@@ -102,8 +99,9 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
     items: list[Json] = []
     deadline = time.monotonic() + timeout
     for status in t.get_args(_Status):
-        query = f"?limit={MAX_WAITING if status == 'pending' else MAX_ITEMS}&status={status}"
-        history, error = _get_list(address, "/work/history", query, "history", deadline)
+        limit = MAX_WAITING if status == "pending" else MAX_ITEMS
+        response = api.work_history(address, status, limit, deadline - time.monotonic())
+        history, error = _list_in(response, api.WORK_HISTORY, "history")
         if history is None:
             return QueueResult(error=error)
         items += [item for item in history if item.get("status") == status]
@@ -115,21 +113,23 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
 
 def read_models(address: str, timeout: float) -> dict[str, float] | None:
     """Return when each of the leader's newest models was written, by its file name. None if that is unknown."""
-    models, _error = _get_list(address, "/models/inventory", "", "models", time.monotonic() + timeout)
+    models, _error = _list_in(api.model_inventory(address, timeout), api.MODEL_INVENTORY, "models")
     if models is None:
         return None
     files = [(epoch_seconds(model.get("modified")) or 0.0, _file_name(model.get("path"))) for model in models]
     # Candidates and our copies come last, so that any number of newer checkpoints can't displace them.
-    files.sort(key=lambda file: (file[1].startswith(("candidate_", COPY_PREFIX)), file[0]))
+    files.sort(key=lambda file: (file[1].startswith((CANDIDATE_PREFIX, COPY_PREFIX)), file[0]))
     return {name: modified for modified, name in files[-MAX_MODELS:] if name and modified}
 
 
-def _get_list(address: str, path: str, query: str, key: str, deadline: float) -> tuple[list[Json] | None, str | None]:
+def _list_in(response: http.HttpResponse, path: str, key: str) -> tuple[list[Json] | None, str | None]:
     """Return the objects in a list of a response, or None and the error. A missing route is no error."""
-    code, body, error = http.get_json(address, path + query, deadline - time.monotonic())
+    code, body, error = response
     found = (body or {}).get(key)
     if error or not isinstance(found, list):
-        return None, f"{path} of {error}" if error and not 400 <= (code or 0) < 500 else None
+        return None, f"{path} of {error}" if error and (
+            code == api.UNAUTHORIZED or not 400 <= (code or 0) < 500
+        ) else None
     return [item for item in found if isinstance(item, dict)], None
 
 

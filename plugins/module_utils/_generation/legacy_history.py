@@ -17,6 +17,7 @@ import typing as t
 
 from .._node import files
 from .._release.seeds import SOURCE_FOLDERS
+from .._ringrift.layout import HOSTS_FILE
 from . import history
 from .history import GenerationRecord, History
 from .managed_files import LEGACY_RECORDS_FOLDER, MAX_FILE_SIZE
@@ -86,7 +87,7 @@ def find_backups(origin: PathStates) -> list[tuple[str, str]]:
 
     The first release created these backups when it edited seed lists, but did not record them.
     """
-    hosts_file = "/config/distributed_hosts.yaml"
+    hosts_file = f"/{HOSTS_FILE}"
     roots = [path[: -len(hosts_file)] for path in origin if path.endswith(hosts_file)]
     names = [name for root in roots for folder in SOURCE_FOLDERS for name in files.Files().walk(f"{root}/{folder}")]
     matches = [match for match in map(_BACKUP_NAME.match, names) if match]

@@ -11,15 +11,14 @@ import os
 import typing as t
 
 from .._node import files
+from .._ringrift.launch import ELECTION_PASSWORD_VARIABLE, PREFER_PUBLIC_VARIABLE, VARIABLE_PREFIXES
 from .._starts.command_actions import MANAGED_HEADER
 from .._starts.environment_files import as_environment, parse_environment_file
 from . import managed_files
 from .current_generation import read_current_generation
 from .history import History
 
-# Earlier releases copied the node's original variables with these prefixes into node.conf.
-_CARRIED_OVER_PREFIXES = ("RINGRIFT_", "P2P_")
-_ALWAYS_MANAGED = ("RINGRIFT_PREFER_PUBLIC_IP", "RINGRIFT_P2P_ELECTION_PASSWORD_FILE")
+_ALWAYS_MANAGED = (PREFER_PUBLIC_VARIABLE, ELECTION_PASSWORD_VARIABLE)
 
 
 class ManagedVariables:
@@ -51,7 +50,7 @@ class ManagedVariables:
         )
         for text in self._versions(managed_files.NODE_CONF):
             if MANAGED_HEADER in text and not replaced_program:
-                managed.update(name for name in _names_in(text) if not name.startswith(_CARRIED_OVER_PREFIXES))
+                managed.update(name for name in _names_in(text) if not name.startswith(VARIABLE_PREFIXES))
         # PYTHONPATH was copied too, and the orchestrator may not start without it.
         return managed - {"PYTHONPATH"}
 

@@ -19,10 +19,18 @@ import typing as t
 
 from .._node import command, procfs
 from .._node.files import TEXT_LIMIT, Files, user_name
-from .._starts import discovery, invocation, managed_options, processes
+from .._ringrift.launch import (
+    COORDINATOR_VARIABLE,
+    GENERATION_VARIABLE,
+    NODE_ID_VARIABLE,
+    SEED_VARIABLES,
+    TOKEN_VARIABLE,
+    VOTERS_VARIABLE,
+)
+from .._starts import discovery, managed_options, processes
 from .._starts.command_actions import MANAGED_HEADER, parse_start_command
 from .._starts.environment_files import as_environment, parse_environment_file
-from .._starts.mechanisms import COORDINATOR_VARIABLE, controlling_user, primary_mechanism
+from .._starts.mechanisms import controlling_user, primary_mechanism
 from .._starts.on_start_edit import DISABLED_MARKER
 from .._starts.systemctl import UnitProperties, properties, systemd_units
 from . import managed_files
@@ -35,18 +43,17 @@ SETTINGS = managed_files.SETTINGS
 SECRET_SETTINGS = managed_files.SECRET_SETTINGS
 # These variables in the managed settings replace parts of the command.
 FOLDER_VARIABLE, PYTHON_VARIABLE, SCRIPT_VARIABLE = "ORCHESTRATOR_FOLDER", "ORCHESTRATOR_PYTHON", "ORCHESTRATOR_SCRIPT"
-_TOKEN_OPTION, _TOKEN_VARIABLE = "--auth-token", "RINGRIFT_CLUSTER_AUTH_TOKEN"
+_TOKEN_OPTION = "--auth-token"
 # These options are removed, because no later option can override them.
 _REMOVED_OPTIONS = ("--managed-by-master-loop",)
 # These variables belong to one start or login session, or are always set by the managed settings.
 _TRANSIENT_VARIABLE = re.compile(
     r"(HOME|LOGNAME|USER|SHELL|PWD|OLDPWD|SHLVL|_|TERM|MAIL\w*|CRON_TZ|LS_COLORS|STY|TMUX\w*|INVOCATION_ID|JOURNAL_STREAM"
     r"|NOTIFY_SOCKET|WATCHDOG_\w+|MAINPID|MANAGERPID|(SUPERVISOR|SYSTEMD|LISTEN|SSH|SUDO|XDG|DBUS|MEMORY_PRESSURE)_\w+"
-    rf"|{COORDINATOR_VARIABLE}|RINGRIFT_P2P_VOTERS|RINGRIFT_P2P_GENERATION|RINGRIFT_NODE_ID|{'|'.join(invocation.SEED_VARIABLES)})\Z"
+    rf"|{COORDINATOR_VARIABLE}|{VOTERS_VARIABLE}|{GENERATION_VARIABLE}|{NODE_ID_VARIABLE}|{'|'.join(SEED_VARIABLES)})\Z"
 )
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 _SYSTEMCTL_TIMEOUT = 30.0
-_GENERATION_VARIABLE = "RINGRIFT_P2P_GENERATION"
 # This matches a line from `render_script` that sets a variable. The value is quoted by `shlex.quote`, and may span
 # lines.
 _EXPORT = re.compile(r"""^export (\w+)=(?:'[^']*'|"'"|[^\s'"])*\n""", re.MULTILINE)
@@ -104,7 +111,7 @@ def create_script(
         [str(otherwise["python"])], str(otherwise["script"]), arguments, {}, str(otherwise["directory"])
     )
     start = _running_start(service, port, unit, users) or _next_start(service, default, _FilesBeforePause(), users)
-    if _GENERATION_VARIABLE in start.environment:
+    if GENERATION_VARIABLE in start.environment:
         start = _without_managed_settings(start, overridden, ManagedVariables(state_folder))
     if not _interpreter_exists(start):
         start = start._replace(program=[str(otherwise["python"]), *start.program[1:]])
@@ -145,7 +152,7 @@ def render_script(start: OriginalCommand, unit_variables: t.Mapping[str, str]) -
         name, separator, value = argument.partition("=")
         if name == _TOKEN_OPTION:
             # Unlike an option, a variable can be overridden and is not visible in the process list.
-            variables[_TOKEN_VARIABLE] = value if separator else next(remaining, "")
+            variables[TOKEN_VARIABLE] = value if separator else next(remaining, "")
         elif name not in _REMOVED_OPTIONS:
             # The option is split in two, so that the operator's port can be distinguished from the one that is
             # appended.

@@ -9,6 +9,7 @@ import os
 import typing as t
 
 from .._node import secrets
+from .._ringrift.layout import HOSTS_FILE
 
 ChangeKind = t.Literal["unchanged", "created", "changed", "removed"]
 DiffFlag = t.Literal["sensitive", "brief", "seeds"]
@@ -59,7 +60,7 @@ class Diff(t.TypedDict):
 # This maps each path to its state.
 PathStates = dict[str, PathState]
 
-HOSTS_FILE_SUFFIX = "/config/distributed_hosts.yaml"
+HOSTS_FILE_SUFFIX = f"/{HOSTS_FILE}"
 ABSENT: PathState = {"kind": "absent"}
 UNIT_FOLDERS = ("/etc/systemd/system/", "/usr/lib/systemd/system/", "/lib/systemd/system/", "/run/systemd/system/")
 

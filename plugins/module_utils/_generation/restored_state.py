@@ -14,15 +14,16 @@ import time
 import typing as t
 
 from .._node import files, hosts_digest
+from .._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from .._starts.environment_files import as_environment, parse_environment_file
 from .managed_files import SETTINGS
 from .path_states import HOSTS_FILE_SUFFIX, PathState, PathStates
 from .storage import Storage
 
-_LEADERSHIP_VARIABLES = ("RINGRIFT_IS_COORDINATOR", "RINGRIFT_RAFT_ENABLED")
-_SETS_COORDINATOR = re.compile(r"""^[^#\n]*\bRINGRIFT_IS_COORDINATOR=["']?(true|1|yes)\b""", re.I | re.M)
-_COORDINATOR_LINE = re.compile(r"""^[ \t]*(export +|Environment=)?["']?RINGRIFT_IS_COORDINATOR=\S*[ \t]*$\n?""", re.M)
-_COORDINATOR_VALUE = re.compile(r"""(\bRINGRIFT_IS_COORDINATOR=["']?)(?i:true|1|yes)\b""")
+_LEADERSHIP_VARIABLES = (COORDINATOR_VARIABLE, RAFT_VARIABLE)
+_SETS_COORDINATOR = re.compile(rf"""^[^#\n]*\b{COORDINATOR_VARIABLE}=["']?(true|1|yes)\b""", re.I | re.M)
+_COORDINATOR_LINE = re.compile(rf"""^[ \t]*(export +|Environment=)?["']?{COORDINATOR_VARIABLE}=\S*[ \t]*$\n?""", re.M)
+_COORDINATOR_VALUE = re.compile(rf"""(\b{COORDINATOR_VARIABLE}=["']?)(?i:true|1|yes)\b""")
 # A node adopts a peer's hosts file if that is more than 60 seconds newer than its own.
 _GOSSIP_SECONDS = 61.0
 # The `argument_spec` of a `HostsFileRequest`.

@@ -22,10 +22,10 @@ import typing as t
 
 from .._node import files, formats, procfs
 from .._node.privileges import Actor, current_actor
-from .._starts import invocation, processes
+from .._ringrift.launch import COORDINATOR_VARIABLE, NODE_ID_VARIABLE, SEED_VARIABLES, TOKEN_VARIABLE, VOTERS_VARIABLE
+from .._starts import processes
 from .._starts.command_actions import MANAGED_HEADER
 from .._starts.environment_files import as_environment, format_environment, parse_environment_file
-from .._starts.mechanisms import COORDINATOR_VARIABLE
 from .managed_files import LAST_GOOD_FOLDER, MAX_FILE_SIZE, STAGED_GENERATION, TRIAL_LOCK
 from .path_states import PathStates
 
@@ -36,7 +36,7 @@ _TOKEN = "cluster-token"
 START_FILES = (START, _COMMAND, _SETTINGS, _SECRETS, _NODE_CONF, _TOKEN)
 _RECORD = "record.json"
 # The saved original command leaves these variables to the managed settings.
-_REPLACED_VARIABLES = (COORDINATOR_VARIABLE, "RINGRIFT_P2P_VOTERS", "RINGRIFT_NODE_ID", *invocation.SEED_VARIABLES)
+_REPLACED_VARIABLES = (COORDINATOR_VARIABLE, VOTERS_VARIABLE, NODE_ID_VARIABLE, *SEED_VARIABLES)
 
 
 class UntestedOptions(t.TypedDict):
@@ -204,7 +204,7 @@ def _from_managed_files(old: t.Mapping[str, _File], new: t.Mapping[str, _File]) 
     copies = {name: file for name, file in old.items() if name != _TOKEN}
     if _SETTINGS in old and _TOKEN in old and old[_TOKEN] != new.get(_TOKEN):
         # RingRift's orchestrator prefers the variable to the file, which will have another token.
-        token = format_environment({"RINGRIFT_CLUSTER_AUTH_TOKEN": old[_TOKEN].text.partition("\n")[0]})
+        token = format_environment({TOKEN_VARIABLE: old[_TOKEN].text.partition("\n")[0]})
         copies[_SETTINGS] = old[_TOKEN]._replace(text=old[_SETTINGS].text + token)
     node_conf = old.get(_NODE_CONF)
     if node_conf and MANAGED_HEADER in node_conf.text and _COMMAND not in old and _NODE_CONF not in old[START].text:

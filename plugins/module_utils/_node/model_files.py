@@ -6,13 +6,10 @@
 from __future__ import annotations
 
 import os
-import re
 
 from . import procfs
 from .files import Files
 
-# A training saves its model under this name, which is the only file that the leader fetches.
-CANDIDATE = re.compile(r"candidate_(?P<config>(?P<board>[a-z]+\d*)_(?P<players>\d)p)(_v[\w-]+)?\.pth", re.ASCII)
 # RingRift neither rates nor promotes a model whose name begins with this.
 COPY_PREFIX = "recovered_"
 _SAVE_OPTION = "--save-path"

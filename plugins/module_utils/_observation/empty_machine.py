@@ -13,6 +13,7 @@ import urllib.parse
 from .._node import command
 from .._release import installed
 from .._release.layout import UNFINISHED, ReleaseError
+from .._ringrift.layout import STATE_FOLDER
 from .._starts import venv_activation
 from . import host
 from .observed_node import ObservedNode
@@ -39,7 +40,7 @@ def is_unfinished(node: ObservedNode) -> bool:
     if not node.path or node.main:
         return False
     # Only a running orchestrator writes its state.
-    ran_at = node.files.modified(f"{node.path}/p2p_state") or 0.0
+    ran_at = node.files.modified(f"{node.path}/{STATE_FOLDER}") or 0.0
     markers = (f"{folder}/{UNFINISHED}" for folder in (node.path, os.path.dirname(node.path)))
     return any((node.files.modified(marker) or 0.0) > ran_at for marker in markers)
 

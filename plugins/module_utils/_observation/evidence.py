@@ -174,15 +174,17 @@ def _printable(value: t.Any) -> t.Any:
     )
 
 
-def http_response(path: str, node: ObservedNode, missing: MissingParts) -> list[EvidenceFile]:
-    """Collect the response of the node's own orchestrator at `path`."""
-    from .._cluster import http
+def http_response(
+    route: t.Literal["status", "health"], node: ObservedNode, missing: MissingParts
+) -> list[EvidenceFile]:
+    """Collect the response of the node's own orchestrator at a route."""
+    from .._cluster import api
 
-    name = f"{path.strip('/')}.json"
-    _status, body, error = http.get_json(process.own_address(node), path, REQUEST_TIMEOUT)
+    name, request = f"{route}.json", api.status if route == "status" else api.health
+    _status, body, error = request(process.own_address(node), REQUEST_TIMEOUT)
     if error:
         missing[name] = error
-    return [] if body is None else [EvidenceFile(name, f"GET {path}", _as_json(secrets.mask_data(body)))]
+    return [] if body is None else [EvidenceFile(name, f"GET /{route}", _as_json(secrets.mask_data(body)))]
 
 
 def locks(node: ObservedNode, _missing: MissingParts) -> list[EvidenceFile]:
@@ -303,8 +305,8 @@ def _record_errors(path: str, missing: MissingParts) -> t.Iterator[None]:
 # The most volatile parts come first. If the evidence is too large, the last parts are omitted.
 PARTS: dict[str, t.Callable[[ObservedNode, MissingParts], list[EvidenceFile]]] = {
     "processes": processes,
-    "status": functools.partial(http_response, "/status"),
-    "health": functools.partial(http_response, "/health"),
+    "status": functools.partial(http_response, "status"),
+    "health": functools.partial(http_response, "health"),
     "locks": locks,
     "service": service,
     "kernel": kernel,

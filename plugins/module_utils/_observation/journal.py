@@ -16,6 +16,14 @@ from .._cluster.view import MAX_LEADER_GAP
 from .._generation.managed_files import RECORDS_FOLDER
 from .._node import formats, secrets
 from .._release import installed
+from .._ringrift.log import (
+    FORCED_MESSAGE,
+    LEADER_CHANGE,
+    LEADER_DROPPED,
+    SIGTERM_RECEIVED,
+    STALL_MESSAGE,
+    UNACCEPTED_MESSAGE,
+)
 from .._service import requested_restart
 from . import logged_errors, orchestrator_log
 from .observed_node import ObservedNode
@@ -25,18 +33,10 @@ from .schema import Exit, Journal, LostJob, Stall
 FILE, FORMAT, MAX_EVENTS, MAX_BYTES = "logs/ringrift-p2p/journal.json", 1, 50, 256 * 1024
 # Older exits and hangs, and older stalls, are not reported.
 MAX_AGE, MAX_STALL_AGE = 2 * 86400.0, 3600.0
-# RingRift's orchestrator logs this, but only watches its event loop for 0.1 s in every 5 s.
-STALL_MESSAGE = "Event loop blocked for"
-# It logs this when a request forces it to lead.
-FORCED_MESSAGE, MAX_LEADERSHIP_AGE = "FORCED LEADERSHIP:", 300.0
-# A worker logs this about twice a minute while the leader has not responded to a request for work with status 200.
-UNACCEPTED_MESSAGE, MAX_UNACCEPTED_AGE = "Leader present but no work dispatched in", 120.0
-# It logs this whenever its leader changes, and gives this reason if it has merely got no lease from the leader.
-_CHANGE_MESSAGE, _DROPPED = "LeaderSet", re.compile(r"leader_id=(\S+)->None, reason=stale_remote_lease")
+# Seconds for which a logged change of leadership, and a logged lack of work, count.
+MAX_LEADERSHIP_AGE, MAX_UNACCEPTED_AGE = 300.0, 120.0
 # After one of these errors, the last exception of a process is usually a mere consequence.
 _SHORTAGE = re.compile(r"Too many open files|No space left on device|can't start new thread|Cannot allocate memory")
-# Its signal handler logs this.
-_SIGTERM = re.compile(r"SIGNAL RECEIVED: SIGTERM")
 # These count for this many seconds before an exit, and are only searched for if that is at most this old.
 SHORTAGE_SECONDS, MAX_SHORTAGE_AGE = 120.0, 3600.0
 
@@ -81,8 +81,10 @@ def dropped_leader(node: ObservedNode) -> str | None:
     """Return the leader that the running orchestrator has dropped within MAX_LEADER_GAP, because its lease expired."""
     started_at = (node.main["started_at"] if node.main else None) or math.inf
     with contextlib.suppress(TimeoutError):
-        lines = orchestrator_log.search(node, _CHANGE_MESSAGE, min(MAX_LEADER_GAP, max(0.0, time.time() - started_at)))
-        dropped = [match[1] for line in lines if orchestrator_log.time_of(line) and (match := _DROPPED.search(line))]
+        lines = orchestrator_log.search(node, LEADER_CHANGE, min(MAX_LEADER_GAP, max(0.0, time.time() - started_at)))
+        dropped = [
+            match[1] for line in lines if orchestrator_log.time_of(line) and (match := LEADER_DROPPED.search(line))
+        ]
         return dropped[-1] if dropped else None
     return None
 
@@ -129,7 +131,7 @@ def _exit(event: t.Any) -> Exit:
 def _logged_sigterm(node: ObservedNode, event: Exit) -> bool:
     # A signal before the start of this process has stopped its predecessor.
     lifetime = SHORTAGE_SECONDS if event["seconds"] is None else event["seconds"]
-    return _logged_before(node, _SIGTERM, event, min(SHORTAGE_SECONDS, lifetime)) is not None
+    return _logged_before(node, SIGTERM_RECEIVED, event, min(SHORTAGE_SECONDS, lifetime)) is not None
 
 
 def _logged_before(node: ObservedNode, pattern: re.Pattern[str], event: Exit, seconds: float) -> str | None:

@@ -10,17 +10,14 @@ import typing as t
 
 from .._node import secrets
 from .._release import installed
+from .._ringrift.log import ORPHAN_KILL, ORPHAN_KILLED, TRAINING_PROCESS_START
 from .._service import job_processes
 from . import journal, orchestrator_log
 from .observed_node import ObservedNode
 
-KILL_MESSAGE = "Killed orphan"
-START_MESSAGE = "training subprocess (PID "
 # Kills that are older than this many seconds are not reported.
 MAX_AGE = 86400
 MAX_REPORTED_LINES = 5
-# The cleaner that runs at each start logs the beginning of the command line. The other one only logs the PID.
-_KILL = re.compile(r"Killed orphan (?:PID|pid) (?P<pid>\d+)(?:: .*?(?P<command>\S*python.*))?")
 # Self-play is in this package too, so its name alone does not show a training.
 _PACKAGE = re.compile(r"app[./]training[./]")
 # The orchestrator runs no other module than this one, so a line that is cut off anywhere in these words is a training.
@@ -32,7 +29,7 @@ def recent(node: ObservedNode) -> list[str]:
     if installed.orchestrator_kind(node.files, node.folder) != "field":
         return []
     try:
-        lines = orchestrator_log.search(node, KILL_MESSAGE, MAX_AGE)
+        lines = orchestrator_log.search(node, ORPHAN_KILLED, MAX_AGE)
         trainings = _training_pids(node) if lines else set()
     except TimeoutError as exc:
         node.errors["killed_jobs"] = str(exc)
@@ -42,14 +39,14 @@ def recent(node: ObservedNode) -> list[str]:
 
 def _training_pids(node: ObservedNode) -> set[int]:
     """Return the processes that the orchestrator's log or the keeper's journal knows as trainings."""
-    starts = "\n".join(orchestrator_log.search(node, START_MESSAGE.partition(" (")[0], 2 * MAX_AGE))
-    logged = re.findall(rf"{re.escape(START_MESSAGE)}(\d+)", starts)
+    starts = "\n".join(orchestrator_log.search(node, TRAINING_PROCESS_START.partition(" (")[0], 2 * MAX_AGE))
+    logged = re.findall(rf"{re.escape(TRAINING_PROCESS_START)}(\d+)", starts)
     lost = [job for job in journal.lost_jobs(node) if job_processes.kind_of(["python", job["script"]]) == "training"]
     return {*map(int, logged), *(job["pid"] for job in lost)}
 
 
 def _is_training(line: str, trainings: t.Container[int]) -> bool:
-    kill = _KILL.search(line)
+    kill = ORPHAN_KILL.search(line)
     if kill is None:
         return False
     command = kill["command"] or ""

@@ -10,15 +10,16 @@ import struct
 import typing as t
 import urllib.parse
 
-from .._cluster import http, parallel
+from .._cluster import api, http, parallel
 from .._cluster.view import Json, as_mapping
 from .._node import address
+from .._ringrift.launch import PROXY_VARIABLE
+from .._ringrift.layout import LOCAL_DOTENV
 from .._starts.environment_files import as_environment, parse_dotenv
 from . import process
 from .observed_node import ObservedNode
 from .schema import LeaderPort
 
-PROXY_VARIABLE = "RINGRIFT_SOCKS_PROXY"
 TIMEOUT = 2.0
 # The listed addresses are tried, then the node's own status is read, and then all addresses are tried again.
 TOTAL_TIMEOUT = 4 * TIMEOUT
@@ -34,7 +35,7 @@ def probe(node: ObservedNode, leaders: t.Mapping[str, t.Sequence[str]]) -> dict[
     listed = {name: addresses for name, addresses in leaders.items() if name != node.node_id}
     errors = _errors_by_name(listed, proxy)
     if failed := [name for name in listed if errors[name]]:
-        status = http.get_json(process.own_address(node), "/status", TIMEOUT)[1] or {}
+        status = api.status(process.own_address(node), TIMEOUT)[1] or {}
         known = {name: list(dict.fromkeys([*listed[name], *_learned_addresses(status, name)])) for name in failed}
         errors.update(_errors_by_name(known, proxy))
     return {
@@ -44,7 +45,7 @@ def probe(node: ObservedNode, leaders: t.Mapping[str, t.Sequence[str]]) -> dict[
 
 def _proxy(node: ObservedNode) -> str:
     # The orchestrator loads this file itself, and its environment wins.
-    dotenv = node.files.text(f"{node.folder}/.env.local") if node.folder else None
+    dotenv = node.files.text(f"{node.folder}/{LOCAL_DOTENV}") if node.folder else None
     return {**as_environment(parse_dotenv(dotenv or "")), **node.environment}.get(PROXY_VARIABLE, "")
 
 

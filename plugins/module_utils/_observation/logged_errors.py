@@ -11,6 +11,7 @@ import typing as t
 
 from .._node import secrets
 from .._release import installed
+from .._ringrift.log import ENTRY, FAILED_JOB, HARMLESS_ERRORS
 from . import orchestrator_log
 from .observed_node import ObservedNode
 from .schema import LoggedError
@@ -24,15 +25,8 @@ QUOTED_LINES, LINE_SEPARATOR = 4, " | "
 _CUT_LENGTH = 200
 # An entry is over once it has been absent for this many seconds, and for this multiple of its usual interval.
 QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
-_ENTRY = re.compile(r" - (?P<logger>\S+) - (?P<level>DEBUG|INFO|WARNING|ERROR|CRITICAL) - (?P<message>.*)")
 # These libraries log an error for each peer that they can't reach, and every request is logged.
 _IGNORED_LOGGERS = ("swim.", "paramiko.", "aiohttp.access")
-# A healthy orchestrator logs these all the time. It lacks Prometheus, gets no lease unless it is a voter, takes the end
-# of any self-play for a failure, and repeats what its queue and the stall probe already show.
-_HARMLESS = re.compile(
-    r"Failed to start monitoring services|Failed to acquire voter lease quorum|Selfplay \S+ failed: None$"
-    r"|Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed|Event loop blocked|\[RemoteP2PRecovery\]"
-)
 # The orchestrator logs many exceptions at a low level. They count as warnings.
 _FAILURE = re.compile(r"[Ee]rror|[Ff]ailed|[Ee]xception")
 _FRAME = re.compile(r'\s+File "(?P<path>.*)", line (?P<line>\d+)(, in (?P<function>\S+))?')
@@ -41,8 +35,6 @@ _TRACEBACK = "Traceback (most recent call last)"
 _VARIABLE = re.compile(r"[\w./:-]*\d[\w./:-]*")
 # RingRift names each board in this way, such as `hex8_2p`.
 _BOARD = re.compile(r"(?<![a-z\d])[a-z]+\d*_\dp(?![a-z\d])")
-# Such an entry goes on with the output of a job.
-_FAILED_JOB = re.compile(r"(Training failed: .*?), output=|((?:DB merge|JSONL\S+NPZ \w+|.* job \S+) failed[^:]*): ")
 # A job's output can be any text, so only the lines about requests are left in systemd's journal.
 _JOURNAL_PATTERN = r"^(?!.* - aiohttp\.access - )"
 
@@ -111,12 +103,12 @@ def _entries(lines: t.Iterable[str]) -> list[_Entry]:
     following: list[str] = []
     job_failed_at = ""
     for line in lines:
-        match = _ENTRY.search(line, 0, 4 * MAX_LENGTH)
+        match = ENTRY.search(line, 0, 4 * MAX_LENGTH)
         # A job's own log lines are older than the entry that quotes them.
         if not match or line[: match.start()] < job_failed_at:
             following.append(line)
             continue
-        error, job = _entry(match, line), _FAILED_JOB.match(match["message"])
+        error, job = _entry(match, line), FAILED_JOB.match(match["message"])
         following = [line[match.start("message") + job.end() :]] if job else []
         job_failed_at = line[: match.start()] if job else ""
         if error:
@@ -185,7 +177,7 @@ def fair_length(lines: t.Sequence[str], room: int) -> int:
 
 
 def _entry(match: re.Match[str], line: str) -> LoggedError | None:
-    if match["logger"].startswith(_IGNORED_LOGGERS) or _HARMLESS.match(match["message"]):
+    if match["logger"].startswith(_IGNORED_LOGGERS) or HARMLESS_ERRORS.match(match["message"]):
         return None
     if match["level"] in ("DEBUG", "INFO") and not _FAILURE.search(match["message"]):
         return None

@@ -6,15 +6,13 @@
 from __future__ import annotations
 
 import os
-import re
 
-from .._node.model_files import CANDIDATE, training_starts
+from .._node.model_files import training_starts
+from .._ringrift.layout import CANDIDATE, CHECKPOINT
 from .observed_node import ObservedNode
 from .schema import ModelFile
 
 MAX_MODELS = 50
-# A training also saves a copy at each better epoch, and the average of these.
-_CHECKPOINT = re.compile(r"_(\d{8}_\d{6}|averaged)\.pth$")
 
 
 def candidates(node: ObservedNode) -> list[ModelFile]:
@@ -36,7 +34,7 @@ def _in_folder(node: ObservedNode, folder: str) -> list[ModelFile]:
     started = training_starts(os.path.realpath(node.files.real(folder)), node.files, node.procfs)
     models: list[ModelFile] = []
     for name in sorted({*node.files.names(folder), *started}):
-        if CANDIDATE.fullmatch(name) and not _CHECKPOINT.search(name):
+        if CANDIDATE.fullmatch(name) and not CHECKPOINT.search(name):
             modified = node.files.modified(f"{folder}/{name}")
             # Until its first save, a training leaves the file of the previous one as it is.
             is_finished = modified is not None and modified < started.get(name, float("inf"))

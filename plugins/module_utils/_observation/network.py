@@ -13,7 +13,8 @@ from .._cluster import self_report
 from .._node import address
 from .._release import installed
 from .._service import cordon, internal_jobs, job_processes
-from . import host, job_times, journal, leader_ports, process
+from .._starts import tokens
+from . import host, job_times, journal, leader_ports, process, software
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
 
@@ -69,13 +70,17 @@ def start_candidate_probes(node: ObservedNode) -> None:
     if "candidates" in node.requested_probes and candidates:
         on_tailscale = any(address.is_tailscale(local_address) for local_address in host.addresses(node))
         # If the folder hangs, the probe of the software reports that, and the candidates are still probed.
-        kind = node.run_with_timeout("orchestrator", lambda: installed.orchestrator_kind(node.files, node.folder), None)
-        query = functools.partial(probe.probe_candidates, is_upstream=kind == "field")
+        is_earlier = node.run_with_timeout("orchestrator", lambda: _has_earlier_code(node), False)
+        query = functools.partial(probe.probe_candidates, has_cheap_route=is_earlier)
         # On a busy machine, the probes take longer than their own timeouts.
         _start_query(node, "candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, query, candidates, on_tailscale)
     if "candidates" in node.requested_probes and (leaders := node.parameters.get("leaders")):
         timeout = 3 * leader_ports.TOTAL_TIMEOUT
         _start_query(node, "candidates", timeout, leader_ports.probe, node, leaders, of="leaders")
+
+
+def _has_earlier_code(node: ObservedNode) -> bool:
+    return installed.orchestrator_kind(node.files, node.folder) == "field" and not software.has_access_policy(node)
 
 
 def _query_other_node(
@@ -114,14 +119,14 @@ def _sample_other_node(
 
     The result is None if none has, and the node did not respond to the samples at its first address either.
     """
-    from .._cluster import http, probe
+    from .._cluster import api, probe
 
     reachable = next((candidate for candidate, attempt in attempts.items() if attempt.opened), None)
     blocked_since = None
     if reachable:
         queried_at = time.monotonic()
         # RingRift's orchestrator does not report its uptime in /status.
-        uptime = (http.get_json(reachable, "/health", probe.CANDIDATES_TIMEOUT)[1] or {}).get("uptime_seconds")
+        uptime = (api.health(reachable, probe.CANDIDATES_TIMEOUT)[1] or {}).get("uptime_seconds")
         watch.uptime = float(uptime) if isinstance(uptime, (int, float)) else 0.0
         blocked_since = queried_at if time.monotonic() - queried_at >= probe.CANDIDATES_TIMEOUT else None
     report = probe.sample_view(
@@ -186,7 +191,7 @@ def _health_fields(health: t.Mapping[str, object]) -> Health:
 
 def jobs(node: ObservedNode) -> dict[str, int]:
     """Count the running jobs that a restart of the node's orchestrator might kill, and record all of its work."""
-    from .._cluster import http
+    from .._cluster import api
 
     counts = {"training": 0, "selfplay": 0}
     orchestrators = [scanned["pid"] for scanned in node.processes if scanned["kind"] == "orchestrator"]
@@ -194,7 +199,11 @@ def jobs(node: ObservedNode) -> dict[str, int]:
     node.observation["job_times"] = job_times.of_jobs(node, running)
 
     def read_loops() -> Json | None:
-        return http.get_json(process.own_address(node), internal_jobs.LOOPS_PATH, internal_jobs.LOOPS_TIMEOUT)[1]
+        find_token = functools.partial(tokens.for_request, node.port, None)
+        code, body, error = api.loops(process.own_address(node), internal_jobs.LOOPS_TIMEOUT, find_token)
+        if code == api.UNAUTHORIZED:
+            node.errors["jobs"] = f"{api.LOOPS} of {error}"
+        return None if error else body
 
     own = internal_jobs.OwnWork(None)
     if node.main:

@@ -14,13 +14,12 @@ import time
 import typing as t
 
 from .._node import command, procfs
+from .._ringrift.layout import USUAL_LOGS
 from .observed_node import ObservedNode
 
 # This many bytes at the end of a log file are searched.
 LOG_BYTES = 2 * 1024 * 1024
 JOURNAL_TIMEOUT = 3.0
-# RingRift's orchestrator logs to these files by default.
-USUAL_LOGS = ("logs/p2p_orchestrator.log", "logs/p2p.log")
 _TIMESTAMP = re.compile(r"(\d{4})-(\d\d)-(\d\d)[ T](\d\d):(\d\d):(\d\d)")
 
 

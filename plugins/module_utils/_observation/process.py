@@ -12,7 +12,8 @@ import typing as t
 from .._node import address, command, procfs, secrets
 from .._node.files import user_name
 from .._node.records import empty_record
-from .._release.installed import SCRIPT
+from .._ringrift.launch import GENERATION_VARIABLE, NODE_ID_VARIABLE, TOKEN_VARIABLE, VARIABLE_PREFIXES
+from .._ringrift.layout import LOCAL_DOTENV, SCRIPT
 from .._service import service_status
 from .._starts import invocation, processes, tokens
 from .._starts import node_name as identities
@@ -23,7 +24,6 @@ from .observed_node import ObservedNode
 from .schema import Identity, RunningOrchestrator, Token
 
 TOKEN_TIMEOUT = 5.0
-GENERATION_VARIABLE = "RINGRIFT_P2P_GENERATION"
 
 
 def main_process(candidates: t.Sequence[Process], port: int, pid_namespace: str | None) -> Process | None:
@@ -50,7 +50,7 @@ def main_process(candidates: t.Sequence[Process], port: int, pid_namespace: str 
 def reported_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
     """Return the variables that concern the orchestrator, with secrets masked."""
     other_names = ("PYTHONPATH", "PEER_LIST", "COORDINATOR_URL", "NODE_ID")
-    names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name in other_names]
+    names = [name for name in environment if name.startswith(VARIABLE_PREFIXES) or name in other_names]
     return secrets.mask_secret_variables({name: environment[name] for name in names})
 
 
@@ -115,9 +115,9 @@ def read_token(node: ObservedNode) -> str | None:
         configured = tokens.from_file(node.files, str(node.parameters["token_file"]))
     legacy = tokens.from_legacy_file(node.files, variables)
     for secret in filter(None, (configured, legacy)):
-        node.register_secrets({tokens.VARIABLE: secret})
+        node.register_secrets({TOKEN_VARIABLE: secret})
     # The orchestrator loads this file itself, so its variables don't show in the environment of the process.
-    dotenv = node.files.text(f"{folder}/.env.local") if folder else None
+    dotenv = node.files.text(f"{folder}/{LOCAL_DOTENV}") if folder else None
     node.register_secrets(as_environment(parse_environment_file(dotenv or "")))
     return configured or (legacy if legacy and _reads_legacy_file(node) else None)
 
@@ -139,13 +139,13 @@ def token(node: ObservedNode) -> Token:
 
     What the running process does overrules its files, which it may ignore or have read before they changed.
     """
-    from .._cluster import http
+    from .._cluster import api
 
     value, is_required = read_token(node), node.observation["requires_token"].get(node.node_id)
     if is_required is None:
         return {"configured": bool(value), "fingerprint": fingerprint(value)}
     can_test = is_required and value is not None and tokens.may_be_sent(value, node.port)
-    is_used = can_test and http.rejects(own_address(node), TOKEN_TIMEOUT, value) is not True
+    is_used = can_test and api.rejects(own_address(node), TOKEN_TIMEOUT, value) is not True
     return {"configured": is_required, "fingerprint": fingerprint(value) if is_used else None}
 
 
@@ -194,13 +194,13 @@ def identity(node: ObservedNode) -> Identity:
     if node.main:
         location = f"pid {node.main['pid']}"
         sources.append(("command_line", f"--node-id of {location}", options(node)["node_id"]))
-        sources.append(("environment", f"RINGRIFT_NODE_ID of {location}", node.environment.get("RINGRIFT_NODE_ID")))
+        sources.append(("environment", f"{NODE_ID_VARIABLE} of {location}", node.environment.get(NODE_ID_VARIABLE)))
     if node.next_start["location"]:
         location = node.next_start["location"]
         configured_name = invocation.parse_options(node.start.arguments)["node_id"]
         sources.append(("command_line", f"--node-id in {location}", _literal(configured_name)))
-        variable = _literal(node.start.environment.get("RINGRIFT_NODE_ID"))
-        sources.append(("environment", f"RINGRIFT_NODE_ID in {location}", variable))
+        variable = _literal(node.start.environment.get(NODE_ID_VARIABLE))
+        sources.append(("environment", f"{NODE_ID_VARIABLE} in {location}", variable))
     return identities.identify(sources)
 
 

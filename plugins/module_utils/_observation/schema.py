@@ -323,6 +323,8 @@ class Software(t.TypedDict):
     folder: str | None
     present: bool
     kind: OrchestratorKind | None
+    # This tells the two supported versions of RingRift apart (see `_ringrift/layout.py`).
+    has_access_policy: bool
     release: str | None
     revision: str | None
     revision_time: float | None

@@ -19,6 +19,15 @@ from .._node.records import empty_record
 from .._node.users import user_name
 from .._release import installed as releases
 from .._release.layout import ReleaseError
+from .._ringrift.launch import (
+    CONSENSUS_VARIABLE,
+    MEMBERSHIP_VARIABLE,
+    RAFT_VARIABLE,
+    SEED_VARIABLES,
+    SWIM_VARIABLE,
+    UPDATE_VARIABLE,
+)
+from .._ringrift.layout import ACCESS_POLICY, HOSTS_FILE, MODE_FILES
 from .._starts import invocation, managed_options, venv_activation
 from .._starts.environment_files import as_environment, is_true, parse_environment_file
 from .._starts.shell_parser import join_path
@@ -41,13 +50,11 @@ from .schema import (
 if t.TYPE_CHECKING:
     from .._release.seeds import SeedList
 
-HOSTS_FILE = "config/distributed_hosts.yaml"
 STABLE_PYTHON_PATH = "/usr/bin/python3"
 # These managed files start the lock guard, and the pattern finds the Python interpreter that they use.
 _LOCK_GUARD_CALLERS = ("/etc/systemd/system/ringrift-p2p-lock-guard.service", "/etc/ringrift/start")
 _LOCK_GUARD_PYTHON = re.compile(r"(\S+) -I /etc/ringrift/lock_guard\.pyz")
 _VARIABLE_DEFAULT = r"""(?:get|getenv)\(\s*["']%s["']\s*,\s*["']([^"']*)["']"""
-_MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", releases.SCRIPT)
 # On a busy machine, the imports of RingRift's orchestrator take at most this many seconds.
 MAX_IMPORT_SECONDS = 60.0
 # Older exits say nothing about the current start.
@@ -71,7 +78,7 @@ def effective_seeds(
     An environment variable only counts if the orchestrator's code reads it (`read_names`).
     """
     addresses = list(command_line)
-    for name in invocation.SEED_VARIABLES:
+    for name in SEED_VARIABLES:
         if name in read_names:
             addresses += invocation.split_addresses(environment.get(name, ""))
     addresses += [entry for literal in literals if literal["in_effect"] for entry in literal["entries"]]
@@ -99,12 +106,18 @@ def orchestrator(node: ObservedNode) -> Software:
     if not (kind or node.main):
         result["empty_machine"] = empty_machine.probe(node)
     if kind == "field" and node.path and node.folder:
+        result["has_access_policy"] = has_access_policy(node)
         _add_revision(result, node, node.folder)
         result["modes"] = modes(node, node.folder)
         result["broken_venv"] = _broken_venv(node)
         if result["interpreter"]:
             _add_packages(result, node, node.folder, result["interpreter"])
     return result
+
+
+def has_access_policy(node: ObservedNode) -> bool:
+    """Return whether the node has today's RingRift, and not the earlier one."""
+    return node.files.is_file(f"{node.folder}/{ACCESS_POLICY}")
 
 
 def _add_changes(result: Software, changes: list[str] | None) -> None:
@@ -155,7 +168,7 @@ def remote_revision(node: ObservedNode) -> RemoteRevision | None:
 def modes(node: ObservedNode, folder: str) -> Modes:
     """Return the active consensus and membership settings, from the environment or the defaults in the source."""
     environment = process.environment(node)
-    texts = {path: node.files.text(path) for path in (f"{folder}/{name}" for name in _MODE_FILES)}
+    texts = {path: node.files.text(path) for path in (f"{folder}/{name}" for name in MODE_FILES)}
     sources = list(filter(None, texts.values()))
     for path, text in texts.items():
         if text is None and node.files.is_file(path):
@@ -166,15 +179,15 @@ def modes(node: ObservedNode, folder: str) -> Modes:
         return environment.get(variable, next((match.group(1) for match in matches if match), None))
 
     return {
-        "consensus": value("RINGRIFT_CONSENSUS_MODE"),
-        "membership": value("RINGRIFT_MEMBERSHIP_MODE"),
-        "swim": value("RINGRIFT_SWIM_ENABLED"),
-        "raft": value("RINGRIFT_RAFT_ENABLED"),
+        "consensus": value(CONSENSUS_VARIABLE),
+        "membership": value(MEMBERSHIP_VARIABLE),
+        "swim": value(SWIM_VARIABLE),
+        "raft": value(RAFT_VARIABLE),
     }
 
 
 def _auto_update_settings(node: ObservedNode) -> list[SelfUpdate]:
-    name = invocation.UPDATE_VARIABLE
+    name = UPDATE_VARIABLE
     environments = [
         (mechanism.location, mechanism.environment) for mechanism in node.startup.mechanisms if mechanism.active
     ]
@@ -300,7 +313,7 @@ def seeds(node: ObservedNode) -> Seeds:
     read_names: set[str] = set()
     if node.folder and releases.orchestrator_kind(node.files, node.folder):
         literals, read_names = seed_lists.read(node.files, node.folder, environment)
-    seed_variables = {name: environment[name] for name in invocation.SEED_VARIABLES if environment.get(name)}
+    seed_variables = {name: environment[name] for name in SEED_VARIABLES if environment.get(name)}
     return {
         "command_line": command_line,
         "environment": seed_variables,

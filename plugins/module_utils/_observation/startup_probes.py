@@ -13,17 +13,13 @@ import typing as t
 from .._generation.managed_files import COMMAND_FILE, DROP_IN
 from .._node import procfs, secrets
 from .._release import installed as releases
+from .._ringrift.launch import COORDINATOR_VARIABLE
+from .._ringrift.layout import USUAL_LOGS
 from .._service import job_processes, keeper, on_start, survival
 from .._service import service_status as services
 from .._starts import discovery, exec_start_pre, invocation, processes, systemctl
 from .._starts.command_actions import parse_start_command
-from .._starts.mechanisms import (
-    COORDINATOR_VARIABLE,
-    CoordinatorEntry,
-    Mechanism,
-    coordinator_settings,
-    primary_mechanism,
-)
+from .._starts.mechanisms import CoordinatorEntry, Mechanism, coordinator_settings, primary_mechanism
 from .._starts.systemd import parse_unit, unit_settings
 from . import orchestrator_log, process, software
 from .observed_node import ObservedNode
@@ -337,7 +333,7 @@ def _last_log_lines(node: ObservedNode, path: str | None) -> list[str]:
 def _first_log_with_content(node: ObservedNode) -> str | None:
     """Return the first known log file that is not empty."""
     outputs = [mechanism.log_file for mechanism in node.startup.mechanisms if mechanism.log_file]
-    outputs += [f"{node.path}/{name}" for name in orchestrator_log.USUAL_LOGS if node.path]
+    outputs += [f"{node.path}/{name}" for name in USUAL_LOGS if node.path]
     return next((path for path in outputs if node.files.tail(path, services.LOG_LINES)), None)
 
 

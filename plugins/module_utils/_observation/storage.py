@@ -12,20 +12,15 @@ import shutil
 import time
 
 from .._node.records import empty_record
+from .._ringrift.layout import DATA_FOLDERS, GROWING_FOLDERS, HALT_FILES
 from .observed_node import ObservedNode
 from .schema import Disk, FolderSize
 
-# The orchestrator writes to these subfolders, which may be separate mounts.
-DATA_FOLDERS = ("data", "logs", "p2p_state")
 FOLDER_TIMEOUT = 4.0
 # From this percentage of its disk, RingRift's orchestrator reports itself as unhealthy, and is sent no jobs.
 NO_JOBS_PERCENT = 70.0
-# These hold the logs, the games and the checkpoints.
-GROWING_FOLDERS = ("logs", "data/games", "data/selfplay", "checkpoints", "data/checkpoints", "models")
 SIZE_SECONDS = 0.5
 TIMEOUT = FOLDER_TIMEOUT * (len(DATA_FOLDERS) + 3)
-# With one of these files, RingRift's software starts no work. The first is below its folder.
-HALT_FILES = ("data/coordination/EMERGENCY_HALT", "/tmp/ringrift_coordination/EMERGENCY_HALT")
 
 
 def disk(node: ObservedNode) -> Disk:

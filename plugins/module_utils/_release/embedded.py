@@ -9,8 +9,9 @@ import os
 import typing as t
 
 from .._node import files
+from .._ringrift.layout import SCRIPT
 from .installed import read_manifest
-from .layout import EMBEDDED_MARKER, SCRIPT
+from .layout import EMBEDDED_MARKER
 from .unpack import as_root, remove_tree
 
 

@@ -14,18 +14,11 @@ import typing as t
 from .._node import command
 from .._node.files import Files, user_name
 from .._node.privileges import ROOT, Actor
+from .._ringrift.layout import SCRIPT, USUAL_FOLDERS
 from .._starts import venv_activation
 from .._starts.shell_parser import join_path
-from .layout import EMBEDDED_MARKER, SCRIPT
+from .layout import EMBEDDED_MARKER
 
-# These folders are only tried if neither the hosts file nor a start command gives the path.
-USUAL_FOLDERS = (
-    "~/ringrift/ai-service",
-    "~/ringrift",
-    "/workspace/ringrift/ai-service",
-    "/workspace/ringrift",
-    "/root/ringrift/ai-service",
-)
 INTERPRETER_TIMEOUT = 15.0
 IMPORT_TIMEOUT = 30.0
 # This timeout is for git commands that query the remote.

@@ -12,7 +12,6 @@ from __future__ import annotations
 import posixpath
 import typing as t
 
-SCRIPT = "scripts/p2p_orchestrator.py"
 # This line identifies the script of the embedded orchestrator, which releases before 2.0.0 installed.
 EMBEDDED_MARKER = "# ringrift.p2p embedded orchestrator"
 # A checkout has this folder until its installation has been checked.

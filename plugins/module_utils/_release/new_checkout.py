@@ -19,7 +19,8 @@ import typing as t
 
 from .._node import command, secrets
 from .._node.changes import Change, with_kinds
-from .layout import SCRIPT, UNFINISHED, ReleaseError
+from .._ringrift.layout import SCRIPT, STATE_FOLDER
+from .layout import UNFINISHED, ReleaseError
 from .repository import Repository, listed
 
 ENVIRONMENT = "venv"
@@ -27,7 +28,7 @@ ENVIRONMENT = "venv"
 REQUIREMENTS = "ringrift-p2p-requirements.txt"
 _CONSTRAINTS = "ringrift-p2p-constraints.txt"
 # A service recreates these in the orchestrator's folder, even if the checkout is gone.
-_DATA_FOLDERS = ("config", "data", "logs", "models", "p2p_state")
+_DATA_FOLDERS = ("config", "data", "logs", "models", STATE_FOLDER)
 _TORCH = re.compile(r"\s*(torch|torchvision)\s*($|[\[<>=!~@;#])", re.IGNORECASE)
 _INCLUDE = re.compile(r"\s*(?:-r\s*|--requirement[\s=]+)([^\s#]+)")
 # This prints the version of each of these packages that the environment sees, or 0 if it has no metadata.

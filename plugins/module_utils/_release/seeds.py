@@ -12,7 +12,7 @@ import sys
 import typing as t
 
 from .._node.files import Files
-from .._starts import invocation
+from .._ringrift.launch import SEED_VARIABLES
 
 if t.TYPE_CHECKING:
     from . import seed_literals
@@ -98,7 +98,7 @@ def _analyze_source(text: bytes) -> SourceAnalysis:
                 if isinstance(node, ast.ImportFrom) and alias.name == SEEDS_VARIABLE:
                     imports.append((node.module or "").rpartition(".")[2])
                     local_names.add(alias.asname or alias.name)
-        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value in invocation.SEED_VARIABLES:
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value in SEED_VARIABLES:
             names.add(node.value)
     # The variable may be read as an attribute, such as `constants.BOOTSTRAP_SEEDS`, of any imported module.
     by_module = any(isinstance(node, ast.Attribute) and node.attr == SEEDS_VARIABLE for node in loads)
@@ -121,7 +121,7 @@ def _parse(source: str) -> tuple[ast.Module, list[seed_literals.SeedLiteral]]:
 def _without_unrelated_functions(source: str) -> str:
     """Empty the functions that can't concern the seeds. Parsing all of RingRift's 14,000 lines would be slow."""
     aliases = re.findall(rf"{SEEDS_VARIABLE}[\s\\]+as[\s\\]+(\w+)", source)
-    words = [SEEDS_VARIABLE, *invocation.SEED_VARIABLES, *aliases]
+    words = [SEEDS_VARIABLE, *SEED_VARIABLES, *aliases]
 
     def replacement(function: re.Match[str]) -> str:
         text = function[0]

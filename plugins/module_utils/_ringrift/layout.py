@@ -5,5 +5,45 @@
 
 from __future__ import annotations
 
+import re
+
+# These are relative to the folder `ai-service`.
+SCRIPT = "scripts/p2p_orchestrator.py"
+HOSTS_FILE = "config/distributed_hosts.yaml"
+STATE_FOLDER = "p2p_state"
+# Only today's RingRift has this file. It came with the required token, and with listening only on Tailscale.
+ACCESS_POLICY = "scripts/p2p/access_policy.py"
+MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", SCRIPT)
+# RingRift's orchestrator logs to these files by default.
+USUAL_LOGS = ("logs/p2p_orchestrator.log", "logs/p2p.log")
+OWN_LOG = re.compile(r".*/p2p_orchestrator[^/]*\.log( \(deleted\))?")
+# The orchestrator writes to these subfolders, which may be separate mounts.
+DATA_FOLDERS = ("data", "logs", STATE_FOLDER)
+# These hold the logs, the games and the checkpoints.
+GROWING_FOLDERS = ("logs", "data/games", "data/selfplay", "checkpoints", "data/checkpoints", "models")
+# With one of these files, RingRift's software starts no work. The first is below its folder.
+HALT_FILES = ("data/coordination/EMERGENCY_HALT", "/tmp/ringrift_coordination/EMERGENCY_HALT")
+DOTENV_FILES = (".env.local", ".env")
+# The orchestrator or its units may read these files, even if no mechanism refers to them.
+ENVIRONMENT_FILES = ("/etc/ringrift/node.conf", "/etc/default/ringrift-p2p")
+# These folders are only tried if neither the hosts file nor a start command gives the path.
+USUAL_FOLDERS = (
+    "~/ringrift/ai-service",
+    "~/ringrift",
+    "/workspace/ringrift/ai-service",
+    "/workspace/ringrift",
+    "/root/ringrift/ai-service",
+)
+# A training saves its model under this name, which is the only file that the leader fetches.
+CANDIDATE = re.compile(r"candidate_(?P<config>(?P<board>[a-z]+\d*)_(?P<players>\d)p)(_v[\w-]+)?\.pth", re.ASCII)
+# A training also saves a copy at each better epoch, and the average of these.
+CHECKPOINT = re.compile(r"_(\d{8}_\d{6}|averaged)\.pth$")
+# It uploads the model of a training that has just ended, and only then reports to the leader.
+MODEL_UPLOAD = re.compile(r"\baws s3 cp \S*candidate_\S*\.pth s3://")
+# It delivers the results of its other trainings, such as those of `/training/start`, in other ways.
+CANDIDATE_TRAINING = re.compile(r" -m app\.training\.train .*--save-path models/candidate_")
+CANDIDATE_PREFIX = "candidate_"
+# RingRift loads this file itself, and the environment wins.
+LOCAL_DOTENV = DOTENV_FILES[0]
 # RingRift's own scripts read the URL of their chat from this file on the controller.
 WEBHOOK_URL_FILE = "~/.ringrift_slack_webhook"

@@ -26,14 +26,14 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, objec
 def _responds(parameters: t.Mapping[str, t.Any]) -> bool:
     """Return whether the process responds on its port."""
     # These take longer to import than the rest of a check takes.
-    from .._cluster import http
+    from .._cluster import api
     from .._node import address, command
 
     argv = procfs.arguments(parameters["pid"])
     if not argv:
         return False
     own_address = address.join_host_port(command.local_host(argv), parameters["port"])
-    return not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
+    return not api.health(own_address, RESPONSE_SECONDS)[2]
 
 
 def _last_error(parameters: t.Mapping[str, t.Any], has_exited: bool) -> str | None:

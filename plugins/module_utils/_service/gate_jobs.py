@@ -8,6 +8,7 @@ from __future__ import annotations
 import functools
 import typing as t
 
+from .._cluster import api
 from .._cluster.view import Json
 from .._node.changes import Change
 from . import busy, gate_ways, internal_jobs, local_processes
@@ -89,7 +90,12 @@ class JobCheck:
         node, roots = self.node, local_processes.roots(orchestrators)
 
         def read_loops() -> Json | None:
-            return node.web.get_json(node.voters.own_address, internal_jobs.LOOPS_PATH, internal_jobs.LOOPS_TIMEOUT)[1]
+            address = node.voters.own_address
+            code, body, error = api.loops(address, internal_jobs.LOOPS_TIMEOUT, node.running_token, node.web)
+            message = f"could not read {api.LOOPS} of {error}; only the log shows whether a result has been reported"
+            if code == api.UNAUTHORIZED and message not in node.result["done"]:
+                node.result["done"].append(message)
+            return None if error else body
 
         own = []
         for pid in dict.fromkeys(roots):

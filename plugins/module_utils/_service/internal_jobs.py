@@ -23,7 +23,7 @@ from .busy import JobKind
 from .job_processes import Job
 from .work_log import Claim, LoggedTraining
 
-LOOPS_PATH, LOOPS_TIMEOUT = "/loops/status", 3.0
+LOOPS_TIMEOUT = 3.0
 # The upload of a model is given up after 600 s, and the report after 15 s.
 HANDOVER_SECONDS = 660.0
 # The start of a process is only known to a second, and the log's times are rounded down to seconds.
@@ -59,7 +59,7 @@ def _last_round_end(loops: Json | None) -> float | None:
 def running(
     orchestrator: int, jobs: t.Sequence[Job], read_loops: t.Callable[[], Json | None], proc_root: str = "/proc"
 ) -> OwnWork:
-    """Return an orchestrator's work. `jobs` are the node's job processes, and `read_loops` requests LOOPS_PATH."""
+    """Return an orchestrator's work. `jobs` are the node's job processes, and `read_loops` calls `api.loops`."""
     process, now = procfs.process(orchestrator, proc_root), time.time()
     if process is None:
         return OwnWork([])

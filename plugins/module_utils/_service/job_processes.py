@@ -24,6 +24,7 @@ import time
 import typing as t
 
 from .._node import command, procfs
+from .._ringrift.layout import CANDIDATE_TRAINING, MODEL_UPLOAD
 from .busy import Holder, JobKind, Work
 
 # Words in command lines, and the kind of job that they mean. `train` comes late because it is part of many paths.
@@ -47,10 +48,6 @@ MIN_SECONDS = 5.0
 # The orchestrator copies files and runs remote commands every few minutes, and repeats what has failed.
 MIN_TRANSFER_SECONDS = 300.0
 _TRANSFERS = re.compile(r"ssh|scp|sftp|rsync|aws|aria2c|curl|wget|git(-.*)?")
-# It uploads the model of a training that has just ended, and only then reports to the leader.
-_MODEL_UPLOAD = re.compile(r"\baws s3 cp \S*candidate_\S*\.pth s3://")
-# It delivers the results of its other trainings, such as those of `/training/start`, in other ways.
-_CANDIDATE_TRAINING = re.compile(r" -m app\.training\.train .*--save-path models/candidate_")
 # A terminal multiplexer keeps the command line of its first session, so a start may kill it like an orphaned job.
 _KILLED_MULTIPLEXER = re.compile(
     r"(\S*/)?(tmux|screen) (?=.*python).*(selfplay|train|gauntlet|export_replay|gpu_parallel_games)", re.I | re.S
@@ -163,7 +160,7 @@ class _Descendants:
             process = procfs.process(pid, self._procfs_at)
             if process is None or pid in self._named:
                 continue
-            if _MODEL_UPLOAD.search(" ".join(process.argv or ())):
+            if MODEL_UPLOAD.search(" ".join(process.argv or ())):
                 jobs.append(Job(pid, process.start_ticks, "handover", started_at=process.started_at))
                 continue
             source = procfs.descriptor_target(pid, 0, self._procfs_at) or ""
@@ -227,7 +224,7 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
         if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
             family = [other for other, _kind in candidates.values() if _is_descendant(other.pid, [pid], proc_root)]
             trains = any(may_train(other.argv, other.executable) for other in family)
-            saves_candidate = _CANDIDATE_TRAINING.search(" ".join(process.argv or ())) is not None
+            saves_candidate = CANDIDATE_TRAINING.search(" ".join(process.argv or ())) is not None
             job = Job(pid, process.start_ticks, kind, adopter == 1, trains, saves_candidate=saves_candidate)
             jobs.append(job._replace(adopted_by_keeper=adopter not in (None, 1), started_at=process.started_at))
     return jobs

@@ -9,7 +9,7 @@ import contextlib
 import os
 import typing as t
 
-from .._cluster import http
+from .._cluster import api
 from .._cluster.view import Json
 from .._generation.entries import GenerationError
 from .._generation.reload import reload
@@ -25,7 +25,7 @@ from .operation import ServiceParameters, StoppedStray
 from .original_startup import OriginalStartup
 from .supervisord import Supervisord
 from .systemd import Systemd
-from .voters import Clock, Web
+from .voters import Clock
 from .watchdogs import Watchdogs
 
 Manager = Systemd | OnStart | Supervisord
@@ -96,7 +96,7 @@ class LocalNode(t.NamedTuple):
     # None if the collection has never written files on this node.
     store: TrialStore | None
     processes: Processes = local_processes
-    web: Web = http
+    web: api.Web = api.NETWORK
     clock: type[Clock] = Clock
 
 

@@ -9,6 +9,7 @@ import contextlib
 import typing as t
 
 from .._node import command, firewall, maintenance, procfs
+from .._ringrift.launch import GENERATION_VARIABLE
 from .._starts import processes
 from . import internal_jobs as logged_jobs
 from . import job_processes, job_scopes, keeper
@@ -16,7 +17,6 @@ from .operation import StoppedStray
 
 # Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
 STRAY_TIMEOUT = 20.0
-GENERATION = "RINGRIFT_P2P_GENERATION"
 KEEPER = "/etc/ringrift/keeper"
 
 
@@ -103,7 +103,7 @@ def duplicates(service: str) -> list[Orchestrator]:
 
 def generation_of(pid: int) -> str | None:
     """Return the generation in the environment of a process."""
-    return procfs.environment(pid).get(GENERATION)
+    return procfs.environment(pid).get(GENERATION_VARIABLE)
 
 
 start_ticks = procfs.start_ticks

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import os
 
+from .._cluster import api
 from .._generation.trial_store import TrialStore
 from .._node import address, maintenance
 from . import job_scopes, local_processes
@@ -67,7 +68,7 @@ def works(parameters: ServiceParameters, local: LocalNode, old: list[local_proce
         candidate = candidate or next((item for item in running if item.pid in {*pids} - old_pids), None)
         if candidate and responded_at is None:
             own_address = address.join_host_port(candidate.host, parameters["port"])
-            responded_at = None if local.web.get_json(own_address, "/health", 3.0)[2] else clock.now()
+            responded_at = None if api.health(own_address, 3.0, local.web)[2] else clock.now()
         if responded_at is not None and clock.now() - responded_at >= STAY_SECONDS:
             return True
         clock.sleep(POLL)

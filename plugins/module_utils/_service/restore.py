@@ -11,8 +11,8 @@ import typing as t
 from .._generation import store
 from .._node import launch
 from .._release import embedded
+from .._ringrift.launch import COORDINATOR_VARIABLE, GENERATION_VARIABLE
 from .._starts.environment_files import is_true
-from .._starts.mechanisms import COORDINATOR_VARIABLE
 from . import local_processes
 from .gate_context import POLL, Context
 from .gate_start import Start
@@ -127,7 +127,7 @@ class RestoringStart(Start):
                 (recorded and self._in_present_role(recorded))
                 or (
                     self.node.progress.previous
-                    and launch.without_variable(self.node.progress.previous, local_processes.GENERATION)
+                    and launch.without_variable(self.node.progress.previous, GENERATION_VARIABLE)
                 )
             )
         if self._must_respond:

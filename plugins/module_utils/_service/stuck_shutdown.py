@@ -9,8 +9,10 @@ tasks afterwards, and waits for them before it begins to shut down.
 
 from __future__ import annotations
 
+import typing as t
+
+from .._cluster import api
 from .._cluster.view import as_mapping, as_number
-from .voters import Web
 
 # The longest of those tasks begins by sleeping for this many seconds.
 STUCK_SECONDS = 120.0
@@ -21,15 +23,15 @@ CHECK_INTERVAL = 5.0
 REQUEST_TIMEOUT = 1.0
 
 
-def is_stuck(web: Web, address: str, since_signal: float) -> bool:
+def is_stuck(web: api.Web, address: str, since_signal: float, find_token: t.Callable[[], str | None]) -> bool:
     """Return whether the orchestrator got SIGTERM while it was starting, and has not begun to shut down.
 
     The first response also proves that the event loop has run since the signal. Without responses, nothing is proven.
     """
-    uptime = as_number(as_mapping(web.get_json(address, "/health", REQUEST_TIMEOUT)[1]).get("uptime_seconds"))
+    uptime = as_number(as_mapping(api.health(address, REQUEST_TIMEOUT, web)[1]).get("uptime_seconds"))
     # A process that is younger than the signal is the successor.
     if uptime is None or not 0 <= uptime - since_signal <= STARTUP_SECONDS:
         return False
-    loops = as_mapping(as_mapping(web.get_json(address, "/loops/status", REQUEST_TIMEOUT)[1]).get("health"))
+    loops = as_mapping(as_mapping(api.loops(address, REQUEST_TIMEOUT, find_token, web)[1]).get("health"))
     running, total = as_number(loops.get("loops_running")), as_number(loops.get("total_loops"))
     return bool(running and total and running > total / 2)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 import typing as t
 
-from .._cluster import guard, http
+from .._cluster import api, guard, http
 from .._cluster.view import ClusterMonitor, Json, SampleRound
 from .._node import address, command
 from .operation import ServiceParameters, ServiceResult, StepFailure
@@ -17,27 +17,6 @@ RESET_MESSAGE = "cleared the forced-leader flag"
 RESET_TIMEOUT = 20.0
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
 STEADY_SECONDS = 10.0
-
-
-class Web(t.Protocol):
-    """The functions of the module `http` that a restart uses."""
-
-    def get_json(self, address: str, path: str, timeout: float) -> http.HttpResponse:
-        """Send a GET request."""
-
-    def post_json(
-        self, address: str, path: str, body: object, timeout: float, token: str | None = None
-    ) -> http.HttpResponse:
-        """Send a POST request."""
-
-    def try_connect(self, address: str, timeout: float) -> http.ConnectResult:
-        """Open and close a connection."""
-
-    def keep_awake(self, address: str) -> None:
-        """Wake an event loop repeatedly, in the background."""
-
-    def sample_round(self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float]) -> SampleRound:
-        """Query each node once."""
 
 
 class Clock:
@@ -54,7 +33,7 @@ class Voters:
         self,
         parameters: ServiceParameters,
         result: ServiceResult,
-        web: Web = http,
+        web: api.Web = api.NETWORK,
         clock: type[Clock] = Clock,
         expected_voters: t.Collection[str] = (),
     ) -> None:
@@ -84,7 +63,7 @@ class Voters:
 
     def health(self) -> tuple[Json | None, str | None]:
         """Return the body of the node's own `/health`, or the error."""
-        _status, body, error = self.web.get_json(self.own_address, "/health", self.parameters["request_timeout"])
+        _status, body, error = api.health(self.own_address, self.parameters["request_timeout"], self.web)
         return (None, error) if error else (body, None)
 
     def _new_watch(self, heartbeats_before: t.Collection[str] = ()) -> ClusterMonitor:
@@ -191,12 +170,12 @@ class Voters:
 
     def is_forced(self) -> bool:
         """Return whether this node has the forced-leader flag, which persists across restarts."""
-        _status, body, _error = self.web.get_json(self.own_address, "/status", self.parameters["request_timeout"])
+        _status, body, _error = api.status(self.own_address, self.parameters["request_timeout"], self.web)
         return bool((body or {}).get("forced_leader_override"))
 
     def reset_leader(self, token: str | None) -> None:
         """Clear the forced-leader flag. Only this node receives the request and the token. Raises StepFailure."""
-        _status, _body, error = self.web.post_json(self.own_address, "/election/reset", {}, RESET_TIMEOUT, token)
+        _status, _body, error = api.reset_election(self.own_address, RESET_TIMEOUT, token, self.web)
         if error or self.is_forced():
             reason = error or "it still reports the flag"
             raise StepFailure("leader", f"{self.node} did not clear its forced-leader flag: {reason}.")

@@ -13,29 +13,26 @@ import time
 import typing as t
 
 from .._node import procfs
+from .._ringrift.layout import OWN_LOG
+from .._ringrift.log import (
+    CLAIM,
+    GAUNTLET_ENDS,
+    GAUNTLET_START,
+    GAUNTLET_SUMMARY,
+    ITEM_ENDS,
+    LOOP_START,
+    ROUND_TIMEOUT,
+    TRAINING_FAILURE,
+    TRAINING_START,
+    WORK_MARKERS,
+)
 
 # A training or a gauntlet takes up to four hours. Older lines are ignored, in case an end was not logged.
 MAX_AGE = 5 * 3600.0
 MAX_TRAININGS = 20
 # The orchestrator rotates its own log at 10 MB.
 MAX_LOG_BYTES, ROTATED_LOGS = 16 * 1024 * 1024, 5
-_OWN_LOG = re.compile(r".*/p2p_orchestrator[^/]*\.log( \(deleted\))?")
 _TIMESTAMP = re.compile(r"(\d{4})-(\d\d)-(\d\d)[ T](\d\d):(\d\d):(\d\d)")
-
-_LOOP_START = "Worker pull loop starting"
-_CLAIM = re.compile(r"\[WorkerPull\] (?:Claimed work|Processing batch item) \S+: (\w+)")
-_TRAINING_START = "Executing training work"
-_GAUNTLET_START = re.compile(r"Executing gauntlet work \S+: (.+) \(")
-# The gauntlet's own thread logs this, so it also appears after a round has timed out.
-_GAUNTLET_SUMMARY = re.compile(r"GAUNTLET SUMMARY: (.+)")
-# These are about the current item.
-_GAUNTLET_ENDS = ("Gauntlet completed: ", "Gauntlet execution error", "Gauntlet modules not available")
-_TRAINING_FAILURE = "Training failed: "
-_ITEM_ENDS = ("Training completed successfully", _TRAINING_FAILURE, "Training subprocess ")
-# The worker stops waiting for its item. A training goes on, but nobody reports it.
-TIMEOUT = re.compile(r"\[worker_pull\] _run_once\(\) timed out after (\d{1,9}(?:\.\d+)?)s")
-# Searching a large log for these is much faster than matching each line.
-_MARKERS = (_LOOP_START, "[WorkerPull] ", "Executing ", "GAUNTLET SUMMARY", "Gauntlet ", "Training ", "[worker_pull] ")
 
 
 class Claim(t.NamedTuple):
@@ -74,32 +71,32 @@ def parse(lines: t.Iterable[tuple[float, str]]) -> LoggedWork:
     trainings: list[LoggedTraining] = []
     current = None
     for logged_at, line in lines:
-        if _LOOP_START in line:
+        if LOOP_START in line:
             # `/admin/restart` starts the orchestrator again in the same process.
             claim, gauntlets = None, []
-        elif claimed := _CLAIM.search(line):
+        elif claimed := CLAIM.search(line):
             claim = Claim(claimed[1], logged_at, logged_at)
             if claim.work_type == "training":
                 trainings.append(
                     LoggedTraining(claimed_at=logged_at, abandoned_at=None, time_limit=None, has_failed=False)
                 )
-        elif started := _GAUNTLET_START.search(line):
+        elif started := GAUNTLET_START.search(line):
             current = (_model_name(started[1]), logged_at)
             gauntlets.append(current)
-        elif summary := _GAUNTLET_SUMMARY.search(line):
+        elif summary := GAUNTLET_SUMMARY.search(line):
             # Of several with the same model, the newest may be the current one, whose next line must end no other.
             ended = next((gauntlet for gauntlet in reversed(gauntlets) if gauntlet[0] == summary[1].strip()), None)
             gauntlets = [gauntlet for gauntlet in gauntlets if gauntlet is not ended]
-        elif any(text in line for text in _GAUNTLET_ENDS):
+        elif any(text in line for text in GAUNTLET_ENDS):
             gauntlets = [gauntlet for gauntlet in gauntlets if gauntlet is not current]
             claim = claim and claim._replace(logged_at=logged_at, stage="ended")
-        elif claim and _TRAINING_START in line:
+        elif claim and TRAINING_START in line:
             claim = claim._replace(logged_at=logged_at, stage="running")
-        elif claim and any(text in line for text in _ITEM_ENDS):
-            if claim.work_type == "training" and _TRAINING_FAILURE in line:
+        elif claim and any(text in line for text in ITEM_ENDS):
+            if claim.work_type == "training" and TRAINING_FAILURE in line:
                 trainings[-1]["has_failed"] = True
             claim = claim._replace(logged_at=logged_at, stage="ended")
-        elif claim and (timeout := TIMEOUT.search(line)):
+        elif claim and (timeout := ROUND_TIMEOUT.search(line)):
             if claim.work_type == "training" and _is_in_round(claim, logged_at, float(timeout[1])):
                 trainings[-1].update({"abandoned_at": logged_at, "time_limit": float(timeout[1])})
             claim = claim._replace(logged_at=logged_at, stage="abandoned")
@@ -137,7 +134,7 @@ def _open_logs(pid: int, proc_root: str) -> t.Iterator[int]:
     with contextlib.suppress(OSError):
         for number in map(int, os.listdir(f"{proc_root}/{pid}/fd")):
             log = procfs.descriptor_target(pid, number, proc_root) or ""
-            descriptor = procfs.reopen(pid, number, flags, proc_root) if _OWN_LOG.fullmatch(log) else None
+            descriptor = procfs.reopen(pid, number, flags, proc_root) if OWN_LOG.fullmatch(log) else None
             if descriptor is not None:
                 yield descriptor
                 yield from (os.open(f"{log}.{copy}", flags | os.O_NOFOLLOW) for copy in range(1, ROTATED_LOGS + 1))
@@ -156,7 +153,7 @@ def _marked_lines(descriptor: int, since: float) -> list[str] | None:
     except OSError:
         return None
     starts = set()
-    for marker in map(str.encode, _MARKERS):
+    for marker in map(str.encode, WORK_MARKERS):
         position = content.find(marker)
         while position >= 0:
             starts.add(content.rfind(b"\n", 0, position) + 1)

@@ -18,11 +18,13 @@ import typing as t
 
 from .._node import procfs
 from .._node.files import Files, user_name
+from .._ringrift.launch import COORDINATOR_VARIABLE
+from .._ringrift.layout import DOTENV_FILES, ENVIRONMENT_FILES
 from .command_actions import StartCommand, find_actions
 from .cron import parse_crontab
 from .environment_files import as_environment, parse_dotenv, parse_environment_file
 from .invocation import updates_source
-from .mechanisms import COORDINATOR_VARIABLE, CoordinatorEntry, Mechanism, SelfUpdate, StartupConfiguration
+from .mechanisms import CoordinatorEntry, Mechanism, SelfUpdate, StartupConfiguration
 from .on_start_edit import with_block
 from .shell_parser import ReadFile, join_path, parse_script
 from .systemctl import UnitProperties, runs_or_starts
@@ -57,9 +59,6 @@ ON_START_FILES = (
 )
 # This is the only folder that survives when RunPod starts a container again.
 RUNPOD_VOLUME = "/workspace/"
-# The orchestrator or its units may read these files, even if no mechanism refers to them.
-ENVIRONMENT_FILES = ("/etc/ringrift/node.conf", "/etc/default/ringrift-p2p")
-DOTENV_FILES = (".env.local", ".env")
 # Services do not read these files, but they may explain where a variable comes from.
 PROFILE_FILES = ("/etc/environment", "/etc/profile.d/*.sh", "~/.profile", "~/.bashrc", "~/.bash_profile")
 _MAX_FILE_SIZE = 256 * 1024

@@ -10,20 +10,6 @@ import typing as t
 
 DEFAULT_PORT = 8770
 
-# RingRift's orchestrator looks for its seeds in these variables.
-SEED_LISTS = (
-    "RINGRIFT_P2P_BOOTSTRAP_SEEDS",
-    "RINGRIFT_P2P_SEEDS",
-    "RINGRIFT_P2P_PEERS",
-    "P2P_SEEDS",
-    "P2P_PEERS",
-    "PEER_LIST",
-)
-# Scripts and units on the nodes pass seeds in these variables.
-SEED_VARIABLES = (*SEED_LISTS, "COORDINATOR_URL")
-# This variable makes RingRift's orchestrator update its own checkout.
-UPDATE_VARIABLE = "RINGRIFT_P2P_AUTO_UPDATE"
-
 
 class OrchestratorOptions(t.TypedDict):
     """The options of an orchestrator's command line that the collection uses."""

@@ -13,7 +13,6 @@ from .environment_files import is_true
 if t.TYPE_CHECKING:
     from .supervisord import ConfiguredProgram, SupervisordSocket
 
-COORDINATOR_VARIABLE = "RINGRIFT_IS_COORDINATOR"
 MechanismKind = t.Literal["unit", "drop_in", "environment_file", "supervisord", "cron", "on_start", "process"]
 WatchdogKind = t.Literal["cron", "file", "unit", "process", "pipeline"]
 _RANK: dict[MechanismKind, int] = {"unit": 0, "supervisord": 1, "on_start": 2, "cron": 3}

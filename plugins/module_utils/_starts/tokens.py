@@ -15,20 +15,21 @@ from .._cluster import http
 from .._node import listeners, procfs
 from .._node.files import TEXT_LIMIT, Files
 from .._node.privileges import Actor, acting_as
+from .._ringrift.launch import TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
+from .._ringrift.layout import LOCAL_DOTENV
 from . import invocation, processes
 from .command_actions import parse_start_command
 from .environment_files import as_environment, parse_dotenv
 
-VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN"
 _MAX_FILE_SIZE = 65536
 
 
 def configured(files: Files, argument: str | None, environment: t.Mapping[str, str], folder: str | None) -> str | None:
     """Return the token from `--auth-token`, the variables, or the `.env.local` in the orchestrator's folder."""
-    dotenv = files.text(f"{folder}/.env.local", _MAX_FILE_SIZE) if folder else None
+    dotenv = files.text(f"{folder}/{LOCAL_DOTENV}", _MAX_FILE_SIZE) if folder else None
     variables = {**as_environment(parse_dotenv(dotenv or "")), **environment}
-    token = (argument or variables.get(VARIABLE) or "").strip()
-    path = variables.get(f"{VARIABLE}_FILE")
+    token = (argument or variables.get(TOKEN_VARIABLE) or "").strip()
+    path = variables.get(TOKEN_FILE_VARIABLE)
     if token or not path:
         return token or None
     return from_file(files, path if path.startswith("~") else posixpath.join(folder or "/", path))

@@ -11,6 +11,7 @@ from ...module_utils._cluster.stall_watch import STALL_SECONDS
 from ...module_utils._node import secrets
 from ...module_utils._observation import logged_errors, orchestrator_log
 from ...module_utils._observation.schema import Stall
+from ...module_utils._ringrift.log import CLAIM_DISABLED, CLAIM_FROM_UNKNOWN, CLAIM_REFUSED
 
 # The event loop requests its own health, and then sleeps for this many seconds.
 PROBE_INTERVAL = 10.0
@@ -20,10 +21,6 @@ SILENCE_SECONDS = 25.0
 MIN_PUNCTUAL_PROBES = 3
 _ENTRY = re.compile(r"(?:[,.](?P<milliseconds>\d{3}))? - aiohttp\.access - \w+ - (?P<text>.*)")
 _OWN_PROBE = re.compile(r'127\.0\.0\.1 .*"GET /health HTTP/1\.1" .* aiohttp/')
-# Work that is disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
-_REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
-_DISABLED = re.compile(r"\[capacity\] (?P<node>\S+) rejected for (?P<type>training|selfplay): \w+_enabled=false")
-_UNKNOWN = re.compile(r"Rejected claim from unknown node: (?P<node>\S+)")
 # A refusal is quoted for this many seconds.
 RECENT_SECONDS = 300.0
 
@@ -71,7 +68,9 @@ def _late_probes(requests: t.Iterable[Request]) -> list[tuple[float, float]]:
 
 def parse_refusals(lines: t.Iterable[str], now: float) -> dict[str, str]:
     """Return the last reason for which the leader has recently refused work to each node."""
-    matches = ((orchestrator_log.time_of(line) or 0.0, match) for line in lines if (match := _REFUSAL.search(line)))
+    matches = (
+        (orchestrator_log.time_of(line) or 0.0, match) for line in lines if (match := CLAIM_REFUSED.search(line))
+    )
     return {
         match["node"]: secrets.mask_text(match["reason"])[: logged_errors.MAX_LENGTH]
         for moment, match in sorted(matches, key=lambda pair: pair[0])
@@ -83,7 +82,7 @@ def parse_disabled_work(lines: t.Iterable[str], oldest: float) -> dict[str, list
     """Return the types of work that the leader has refused to each node since `oldest`, because of its hosts file."""
     disabled: dict[str, set[str]] = {}
     for line in lines:
-        if (match := _DISABLED.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
+        if (match := CLAIM_DISABLED.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
             disabled.setdefault(match["node"], set()).add(match["type"])
     return {name: sorted(work_types) for name, work_types in disabled.items()}
 
@@ -92,6 +91,6 @@ def parse_unknown_nodes(lines: t.Iterable[str], oldest: float) -> list[str]:
     """Return the nodes that the leader has refused since `oldest`, because its hosts file lacks them."""
     unknown = set()
     for line in lines:
-        if (match := _UNKNOWN.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
+        if (match := CLAIM_FROM_UNKNOWN.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
             unknown.add(match["node"])
     return sorted(unknown)

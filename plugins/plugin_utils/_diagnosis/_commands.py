@@ -121,7 +121,7 @@ def traceback_command(observation: Observation, pid: int) -> Command | None:
 
 def _py_spy_command(observation: Observation, rest: str) -> Command | None:
     software = observation["orchestrator"]
-    if not (software["interpreter"] and _facts.is_upstream(observation)):
+    if not (software["interpreter"] and _facts.has_code(observation)):
         return None
     arguments = ["--quiet", "--upgrade", f"--target={PY_SPY_FOLDER}", "py-spy"]
     install = pip_command.install_argv(software["interpreter"], {**software["installer"], "owner": "root"}, arguments)

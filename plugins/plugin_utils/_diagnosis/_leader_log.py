@@ -11,20 +11,16 @@ from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
+from ...module_utils._ringrift.log import EXIT_REASON, PROCESS_START, PROCESS_STOPS, STALL_MESSAGE
 from .._base._command import Command
 from .._findings._catalogue import DIAGNOSE
 from . import _access_log, _commands
 from ._commands import ERROR_LINES
 
-# The orchestrator logs these when it starts, and when it stops for a signal or for an update.
-START_MESSAGE = "Initializing P2P orchestrator"
-STOP_MESSAGES = ("Shutdown requested", "Restarting orchestrator to apply updates")
 # An exception may explain an exit if it is among this many lines before it.
 LAST_LINES = 20
-# A new process prints up to this many lines before START_MESSAGE. Most are warnings of its imports, without a time.
+# A new process prints up to this many lines before PROCESS_START. Most are warnings of its imports, without a time.
 START_LINES = 40
-# The orchestrator's own watchdog exits without an exception.
-_EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*")
 # The errors of a leader that does not respond are quoted for this many seconds.
 RECENT_SECONDS = 300.0
 # Its crashes are counted over this many seconds.
@@ -127,31 +123,31 @@ def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:
 
 def _stalls(log: LocalLog, requests: t.Sequence[_access_log.Request], started_at: float) -> list[Stall]:
     oldest = max(started_at, log.read_at - journal.MAX_STALL_AGE)
-    logged = journal.parse_stalls(_lines_with(journal.STALL_MESSAGE, log, oldest).items())
+    logged = journal.parse_stalls(_lines_with(STALL_MESSAGE, log, oldest).items())
     return [stall for stall in _access_log.with_gaps(logged, requests) if stall["time"] >= oldest]
 
 
 def _lifetimes(log: LocalLog) -> list[float]:
-    stops = [moment for message in STOP_MESSAGES for moment in _lines_with(message, log, 0.0)]
+    stops = [moment for message in PROCESS_STOPS for moment in _lines_with(message, log, 0.0)]
     return [
         start - previous
-        for previous, start in itertools.pairwise(sorted(_lines_with(START_MESSAGE, log, 0.0)))
+        for previous, start in itertools.pairwise(sorted(_lines_with(PROCESS_START, log, 0.0)))
         if log.read_at - start <= CRASH_WINDOW and not any(previous <= stop <= start for stop in stops)
     ]
 
 
 def _error_before_start(log: LocalLog) -> str | None:
-    """Return the exception that has ended the latest starts before they logged START_MESSAGE. It has no time."""
-    started_at = max(_lines_with(START_MESSAGE, log, 0.0), default=0.0)
+    """Return the exception that has ended the latest starts before they logged PROCESS_START. It has no time."""
+    started_at = max(_lines_with(PROCESS_START, log, 0.0), default=0.0)
     for path, lines in log.files.items():
         errors, is_uncaught, lines_since = list[str](), False, 0
         for line in lines:
             lines_since += 1
-            if any(message in line for message in (START_MESSAGE, *STOP_MESSAGES)):
+            if any(message in line for message in (PROCESS_START, *PROCESS_STOPS)):
                 errors = []
             elif _UNCAUGHT.match(line):
                 is_uncaught = True
-            elif is_uncaught and (match := _EXIT_REASON.search(line)):
+            elif is_uncaught and (match := EXIT_REASON.search(line)):
                 errors, is_uncaught, lines_since = [*errors, match[0]][-FAILED_STARTS:], False, 0
         # A process that has started since then may have written its warnings to the same file.
         is_current = lines_since <= START_LINES and log.written_at.get(path, 0.0) > started_at + 1.0
@@ -162,12 +158,12 @@ def _error_before_start(log: LocalLog) -> str | None:
 
 
 def _error_after_start(log: LocalLog) -> str | None:
-    """Return the last exception, if the latest processes have all crashed soon after START_MESSAGE."""
+    """Return the last exception, if the latest processes have all crashed soon after PROCESS_START."""
     lifetimes = _lifetimes(log)[-FAILED_STARTS:]
     if len(lifetimes) < FAILED_STARTS or max(lifetimes) > FAILED_START_SECONDS:
         return None
-    started_at = max(_lines_with(START_MESSAGE, log, 0.0))
-    is_stopped = any(_lines_with(message, log, started_at) for message in STOP_MESSAGES)
+    started_at = max(_lines_with(PROCESS_START, log, 0.0))
+    is_stopped = any(_lines_with(message, log, started_at) for message in PROCESS_STOPS)
     active_at = log.read_at if log.is_running else max(log.written_at.values(), default=log.read_at)
     if is_stopped or active_at - started_at > FAILED_START_SECONDS:
         return None
@@ -179,9 +175,9 @@ def _exit_reason(log: LocalLog, is_running: bool) -> str | None:
     for lines in reversed(list(log.files.values())):
         last_lines = _before_exit(lines, is_running)
         for number, line in reversed(list(enumerate(last_lines))):
-            if any(message in line for message in STOP_MESSAGES):
+            if any(message in line for message in PROCESS_STOPS):
                 break
-            if match := _EXIT_REASON.search(line):
+            if match := EXIT_REASON.search(line):
                 return logged_errors.end_of([match[0], *_rest_of_message(match[0], last_lines[number + 1 :])])
     return None
 
@@ -195,7 +191,7 @@ def _rest_of_message(exception: str, following: t.Iterable[str]) -> t.Iterable[s
 
 def _before_exit(lines: t.Sequence[str], is_running: bool) -> t.Sequence[str]:
     """Return the last lines of the process that has exited, followed by the first ones of its successor."""
-    starts = [number for number, line in enumerate(lines) if START_MESSAGE in line]
+    starts = [number for number, line in enumerate(lines) if PROCESS_START in line]
     if not (starts and is_running):
         return lines[-LAST_LINES:]
     candidates = lines[max([0, starts[-1] - LAST_LINES - START_LINES, *starts[:-1]]) : starts[-1]]

@@ -5,6 +5,12 @@
 
 import typing as t
 
+from ...module_utils._ringrift.launch import (
+    ADVERTISE_HOST_VARIABLE,
+    MEMBERSHIP_VARIABLE,
+    SWIM_VARIABLE,
+    UPDATE_VARIABLE,
+)
 from .._base._command import Command
 from ._entry import (
     DIAGNOSE,
@@ -195,7 +201,7 @@ CAUSES: dict[Cause, Entry] = {
     "REVISION_SKEW.mac_updates_itself": Entry(
         "medium",
         "The Mac updates its own code, so it gets a bad commit first, and undoes a rollback",
-        "Set RINGRIFT_P2P_AUTO_UPDATE to 0, or remove the git command, in each file of the evidence. Then restart the "
+        f"Set {UPDATE_VARIABLE} to 0, or remove the git command, in each file of the evidence. Then restart the "
         "Mac's orchestrator.",
         first=RESTART_NODE,
     ),
@@ -209,7 +215,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "SWIM runs over TCP, and so never forms a cluster",
         # With -e, these variables would replace the operator's own, and only last until the next run.
-        "Set its transport to UDP, or add RINGRIFT_SWIM_ENABLED=false and RINGRIFT_MEMBERSHIP_MODE=http to "
+        f"Set its transport to UDP, or add {SWIM_VARIABLE}=false and {MEMBERSHIP_VARIABLE}=http to "
         "`orchestrator_environment` in your group_vars.",
     ),
     "ENGINE_UNSAFE.watchdog_kills": Entry(
@@ -227,7 +233,7 @@ CAUSES: dict[Cause, Entry] = {
     "ENGINE_UNSAFE.loopback_address": Entry(
         "medium",
         "The orchestrator advertises a loopback address",
-        "Correct `--advertise-host` in its command. Without that option, set RINGRIFT_P2P_ADVERTISE_HOST in its "
+        f"Correct `--advertise-host` in its command. Without that option, set {ADVERTISE_HOST_VARIABLE} in its "
         "`orchestrator_environment`, and run `stabilize`.",
     ),
 }

@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ...module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE, VOTERS_VARIABLE
 from .._base._command import Command
 from ._entry import DIAGNOSE, PREVIEW, RESTART_NODE, SHOW_LOG, STABILIZE, STABILIZE_NODE, Entry
 
@@ -67,8 +68,8 @@ CAUSES: dict[Cause, Entry] = {
         "medium",
         "The node's voter list differs from the hosts file",
         "Run `stabilize` without --limit. It gives the node the list from the hosts file, and removes "
-        "RINGRIFT_P2P_VOTERS. RingRift's orchestrator needs a restart for that.",
-        "Correct RINGRIFT_P2P_VOTERS in `orchestrator_environment`, or remove it to use the hosts file.",
+        f"{VOTERS_VARIABLE}. RingRift's orchestrator needs a restart for that.",
+        f"Correct {VOTERS_VARIABLE} in `orchestrator_environment`, or remove it to use the hosts file.",
         first=STABILIZE,
     ),
     "VOTERS_DIFFER.not_restarted": Entry(
@@ -145,7 +146,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "A Mac acts as a second leader",
         "To hand leadership to <machine>, run `<failover>`. To keep <leader> instead, run this on <machine>:",
-        "Check that nothing else on the machine sets RINGRIFT_IS_COORDINATOR or restores its old hosts file.",
+        f"Check that nothing else on the machine sets {COORDINATOR_VARIABLE} or restores its old hosts file.",
         first=RESTART_NODE,
         headline="<machine> leads although <leader> should, and only a run on <machine> can change it.",
         fails_run=True,
@@ -153,7 +154,7 @@ CAUSES: dict[Cause, Entry] = {
     "LEADER_UNMANAGED.other": Entry(
         "critical",
         "An unmanaged machine acts as a second leader",
-        "On <machine>, replace the hosts file with that of <leader>, unset RINGRIFT_IS_COORDINATOR and restart the "
+        f"On <machine>, replace the hosts file with that of <leader>, unset {COORDINATOR_VARIABLE} and restart the "
         "orchestrator. Then run this there:",
         first=Command("curl -d '{}' http://127.0.0.1:8770/election/reset", "changes"),
         headline="<machine> leads although <leader> should, and runs cannot change it.",
@@ -162,9 +163,9 @@ CAUSES: dict[Cause, Entry] = {
     "RAFT_ELECTS": Entry(
         "high",
         "Raft elects a second leader",
-        "`stabilize` sets RINGRIFT_RAFT_ENABLED=false on enough voters to deny Raft a quorum, one at a time. The "
+        f"`stabilize` sets {RAFT_VARIABLE}=false on enough voters to deny Raft a quorum, one at a time. The "
         "other voters need no restart.",
-        "Remove RINGRIFT_RAFT_ENABLED from `orchestrator_environment`. Raft's leader comes and goes, so it is also "
+        f"Remove {RAFT_VARIABLE} from `orchestrator_environment`. Raft's leader comes and goes, so it is also "
         "reported while the nodes agree on one leader.",
         repair="configure",
         first=STABILIZE,
@@ -201,14 +202,14 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "COORDINATOR_ENV.wrong_node": Entry(
         "medium",
-        "RINGRIFT_IS_COORDINATOR is set on a node that should not lead",
+        f"{COORDINATOR_VARIABLE} is set on a node that should not lead",
         "`stabilize` removes the variable.",
         "Something else may set the variable. If the leader must change, run without `-l`.",
         repair="configure",
     ),
     "COORDINATOR_ENV.missing": Entry(
         "medium",
-        "RINGRIFT_IS_COORDINATOR is missing on the node that should lead",
+        f"{COORDINATOR_VARIABLE} is missing on the node that should lead",
         "`stabilize` sets the variable.",
         repair="configure",
     ),

@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ...module_utils._ringrift.launch import HEALER_SWITCHES
 from ._entry import DIAGNOSE, ROLLBACK, SHOW_LOG, UPDATE, Entry, node_command
 
 Cause = t.Literal[
@@ -206,8 +207,8 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "Something keeps stopping the orchestrator from outside with SIGTERM",
         "It has not crashed. RingRift's remote healers do this over SSH: the leader's remote recovery loop, cluster "
-        "healing loop and auto-deployer (see REMOTE_HEALER). Set RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED and "
-        "RINGRIFT_CLUSTER_HEALING_ENABLED to 0 on the leader, and on any second leader. If it continues, look for a "
+        f"healing loop and auto-deployer (see REMOTE_HEALER). Set {HEALER_SWITCHES[0]} and "
+        f"{HEALER_SWITCHES[1]} to 0 on the leader, and on any second leader. If it continues, look for a "
         "watchdog or a cron job on the node.",
         first=SHOW_LOG,
     ),

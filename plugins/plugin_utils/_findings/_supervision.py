@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ...module_utils._ringrift.launch import ISOLATION_VARIABLE, MAX_FAILURES_VARIABLE, RECOVERY_INTERVAL_VARIABLE
 from .._base._command import Command
 from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, RESTART_NODE, STABILIZE_NODE, Entry, node_command
 
@@ -72,9 +73,9 @@ CAUSES: dict[Cause, Entry] = {
     "PIPELINE_MANAGER": Entry(
         "low",
         "The training pipeline's manager can restart orchestrators",
-        "Leave it running; runs don't stop it. In its environment, RINGRIFT_P2P_MAX_FAILURES=1000000 and "
-        "RINGRIFT_P2P_ISOLATION_ENABLED=0 stop most restarts of this node's orchestrator, and "
-        "RINGRIFT_CLUSTER_P2P_RECOVERY_INTERVAL=1000000 most restarts of other nodes.",
+        f"Leave it running; runs don't stop it. In its environment, {MAX_FAILURES_VARIABLE}=1000000 and "
+        f"{ISOLATION_VARIABLE}=0 stop most restarts of this node's orchestrator, and "
+        f"{RECOVERY_INTERVAL_VARIABLE}=1000000 most restarts of other nodes.",
         "It can still restart orchestrators, for example when it starts, if fewer than 80 % of the voters are up, "
         "after failed partition healing, and on a node behind NAT.",
         first=DIAGNOSE,

@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ...module_utils._ringrift.launch import CLAIM_AGE_VARIABLE, PROXY_VARIABLE
 from .._base._command import Command
 from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, STABILIZE, UPDATE, UPDATE_ALL, Entry, node_command
 
@@ -96,7 +97,7 @@ CAUSES: dict[Cause, Entry] = {
     "NO_WORK.leader_unreachable": Entry(
         "high",
         "The node can't connect to the leader's port, so it gets no training",
-        "Connect the node to Tailscale, and in userspace mode set `RINGRIFT_SOCKS_PROXY` for its orchestrator. Or give "
+        f"Connect the node to Tailscale, and in userspace mode set `{PROXY_VARIABLE}` for its orchestrator. Or give "
         "<leader> an address that the node reaches (`p2p_public_host`), and open its port in any firewall between "
         "them. Or make a public node the leader (`p2p_leader`).",
         "The node may look busy, because it starts self-play by itself. Relays only carry its heartbeats.",
@@ -168,7 +169,7 @@ CAUSES: dict[Cause, Entry] = {
         "RingRift stops waiting for a training after 300 s, so longer ones never reach the leader",
         "Commit two changes to RingRift, and then update the cluster. In `scripts/p2p/loops/job_loops.py`, add "
         "`run_timeout=6 * 3600` to the call of `super().__init__` in `WorkerPullLoop`. In "
-        "`app/config/coordination_defaults.py`, raise the default of `RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS` from 1 to "
+        f"`app/config/coordination_defaults.py`, raise the default of `{CLAIM_AGE_VARIABLE}` from 1 to "
         "6. RingRift then kills a training after two hours again, or after four on a large board.",
         "It is resolved when a training of over 300 s has delivered its model. Until then, `stabilize` fetches the "
         "finished models.",

@@ -11,20 +11,19 @@ import subprocess
 import tempfile
 import typing as t
 
+from ...module_utils._ringrift.launch import TRIAL_RESULT_VARIABLE
 from .._report import _headline, _snapshot
 from .._report._types import Report
 from ._notify import NotificationOutcome
 from ._schedule import LOG, Controller
 
-# The variable with the file in which the check leaves its result.
-RESULT_VARIABLE = "RINGRIFT_P2P_TRIAL_RESULT"
 TIMEOUT = 600.0
 LOG_LINES = 8
 
 
 def is_running() -> bool:
     """Return whether this process is the trial."""
-    return RESULT_VARIABLE in os.environ
+    return TRIAL_RESULT_VARIABLE in os.environ
 
 
 def record(report: Report, outcomes: t.Sequence[NotificationOutcome]) -> None:
@@ -37,7 +36,7 @@ def record(report: Report, outcomes: t.Sequence[NotificationOutcome]) -> None:
                 line for finding in report["after"]["findings"] if "cause" in finding for line in finding["evidence"]
             ]
             errors = [verdict, *evidence[:1]]
-        pathlib.Path(os.environ[RESULT_VARIABLE]).write_text(json.dumps([verdict, errors]), encoding="utf-8")
+        pathlib.Path(os.environ[TRIAL_RESULT_VARIABLE]).write_text(json.dumps([verdict, errors]), encoding="utf-8")
 
 
 def run(controller: Controller, command: str) -> str:
@@ -48,7 +47,7 @@ def run(controller: Controller, command: str) -> str:
     with tempfile.TemporaryDirectory(dir="/tmp", ignore_cleanup_errors=True) as folder:
         result = pathlib.Path(folder, "result.json")
         # An SSH connection that is still open from the terminal would hide a key that the scheduler can't use.
-        additions = {RESULT_VARIABLE: str(result), "ANSIBLE_SSH_CONTROL_PATH_DIR": folder}
+        additions = {TRIAL_RESULT_VARIABLE: str(result), "ANSIBLE_SSH_CONTROL_PATH_DIR": folder}
         output = _execute(command, {**_scheduler_environment(controller), **additions})
         if result.exists():
             verdict, errors = json.loads(result.read_text(encoding="utf-8"))

@@ -20,12 +20,11 @@ import time
 import typing as t
 import urllib.parse
 
+from ...module_utils._ringrift.launch import WEBHOOK_VARIABLES
 from ...module_utils._ringrift.layout import WEBHOOK_URL_FILE
 from .._base import _booleans, _name_matching, _text
 from . import _webhook_post
 
-# Where RingRift's own scripts look for their webhook URL, in this order.
-URL_VARIABLES = ("RINGRIFT_SLACK_WEBHOOK", "SLACK_WEBHOOK_URL")
 MAX_FILE_SIZE = 65536
 # Seconds for each step of the request, and for the whole process.
 TIMEOUT, DEADLINE = 10.0, 60.0
@@ -70,7 +69,7 @@ def heartbeat_url(setting: object) -> str | None:
 
 
 def _default_url() -> str:
-    for name in URL_VARIABLES:
+    for name in WEBHOOK_VARIABLES:
         if os.environ.get(name):
             return _single_url(os.environ[name], name)
     return url_from_file()

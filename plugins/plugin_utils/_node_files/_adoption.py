@@ -11,7 +11,7 @@ from ...module_utils._generation import original_command
 from ...module_utils._node import procfs
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
-from ...module_utils._observation.software import HOSTS_FILE
+from ...module_utils._ringrift.layout import HOSTS_FILE
 from ...module_utils._starts.mechanisms import controlling_user
 from .._observation._facts import has_file
 from . import _drop_in, _paths

@@ -18,6 +18,8 @@ from ...module_utils._node import firewall, hosts_digest
 from ...module_utils._node import secrets as _secrets
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import GENERATION_VARIABLE, HEALER_SWITCHES, SETTINGS_VARIABLE, STATE_DIR_VARIABLE
+from ...module_utils._ringrift.layout import HOSTS_FILE, STATE_FOLDER
 from ...module_utils._service import job_processes
 from ...module_utils._service.operation import ServiceControl
 from ...module_utils._starts import managed_options
@@ -119,19 +121,17 @@ class DesiredNode:
 
     def state_dir(self) -> str | None:
         """Return the folder of the orchestrator's state if a release changes the working directory that has it."""
-        if not self.deployment or _original_command.STATE_DIR_VARIABLE in self.original_startup["environment"]:
+        if not self.deployment or STATE_DIR_VARIABLE in self.original_startup["environment"]:
             return None
         folder = self.original_startup["directory"] or self.settings["path"]
         if folder == self.current and self.software["release"]:
             folder = f"{self.settings['path']}/releases/{self.software['release']}"
-        return f"{folder}/p2p_state"
+        return f"{folder}/{STATE_FOLDER}"
 
     def written_paths(self) -> list[str]:
         """Return the paths that the orchestrator writes to. It can't start if another user owns one of them."""
-        configured = {**self.original_startup["environment"], **self.settings["environment"]}.get(
-            _original_command.STATE_DIR_VARIABLE
-        )
-        state = str(configured or self.state_dir() or f"{self._working_directory()}/p2p_state")
+        configured = {**self.original_startup["environment"], **self.settings["environment"]}.get(STATE_DIR_VARIABLE)
+        state = str(configured or self.state_dir() or f"{self._working_directory()}/{STATE_FOLDER}")
         data, locks, logs = (f"{self.settings['path']}/{name}" for name in ("data", "data/coordination", "logs"))
         return [data, locks, logs, f"{locks}/{CLAIM}", f"{locks}/{ORCHESTRATOR_LOCK}", state, f"{state}/*.db"]
 
@@ -245,7 +245,7 @@ class DesiredNode:
         """Return the values that the running process depends on."""
         settings, plan = self.settings, self.plan
         # These switches may wait for the next start, unless the operator has set them as variables.
-        may_wait = set(_original_command.HEALER_SWITCHES) - settings["environment"].keys()
+        may_wait = set(HEALER_SWITCHES) - settings["environment"].keys()
         return {
             "start": [None, settings["port"], plan["advertise_host"], {"arguments": self.arguments()}],
             "environment": {name: value for name, value in self.environment().items() if name not in may_wait},
@@ -329,12 +329,12 @@ class DesiredNode:
         )
         for entry in rendered:
             if entry["path"] == original_command.SETTINGS:
-                labels = f"{_operator_settings.VARIABLE}={_operator_settings.digest(settings)}\n"
-                entry["content"] = f"{entry['content']}{labels}RINGRIFT_P2P_GENERATION={generation}\n"
+                labels = f"{SETTINGS_VARIABLE}={_operator_settings.digest(settings)}\n"
+                entry["content"] = f"{entry['content']}{labels}{GENERATION_VARIABLE}={generation}\n"
         managed_paths = {entry["path"] for entry in [*rendered, *links, *secrets]}
         if files_are_current:
             rendered, secrets, links = ([entry for entry in rendered if entry["path"] in self.files_to_correct], [], [])
-        hosts_path = f"{settings['path']}/config/distributed_hosts.yaml"
+        hosts_path = f"{settings['path']}/{HOSTS_FILE}"
         hosts_file: FileEntry = {
             "path": hosts_path,
             "content": self.hosts_content,

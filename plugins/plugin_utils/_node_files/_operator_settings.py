@@ -11,9 +11,9 @@ import json
 import typing as t
 
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import SETTINGS_VARIABLE
 from ._types import Generation, NodeSettings
 
-VARIABLE = "RINGRIFT_P2P_SETTINGS"
 # The options that affect the running process.
 _OPTIONS = frozenset(
     "cluster_token consensus environment extra_args firewall hosts_content path port python "
@@ -39,7 +39,7 @@ def untested_changes(settings: NodeSettings, generation: Generation, observation
     revision = software["running_revision"] or software["revision"]
     has_new_code = target["revision"] not in (None, revision) or target["release"] not in (None, software["release"])
     last = running if running["pid"] else written
-    known = last["environment"].get(VARIABLE)
+    known = last["environment"].get(SETTINGS_VARIABLE)
     # Without a digest, the process has its original startup configuration or that of an earlier release.
     differs = known != digest(settings) if known else not _OPTIONS.isdisjoint(settings["unmet"])
     changes: list[Change] = ["code"] if has_new_code and software["present"] else []

@@ -13,24 +13,27 @@ from ...module_utils._generation.entries import FileEntry, OrchestratorCommand
 from ...module_utils._node import secrets
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
-from ...module_utils._release.installed import SCRIPT
-from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from ...module_utils._ringrift.launch import (
+    CONSENSUS_VARIABLE,
+    COORDINATOR_VARIABLE,
+    HEALER_SWITCHES,
+    NODE_ID_VARIABLE,
+    PREFER_PUBLIC_VARIABLE,
+    RAFT_VARIABLE,
+    STATE_DIR_VARIABLE,
+    TOKEN_FILE_VARIABLE,
+    TOKEN_VARIABLE,
+    VOTERS_VARIABLE,
+)
+from ...module_utils._ringrift.layout import SCRIPT
 from .._base._node_plan import NodePlan
 from . import _adoption, _original_startup, _saved_command
 from ._types import NodeSettings, OriginalStartupSummary
 
-# These switch off the loops with which a leader restarts other nodes over SSH.
-HEALER_SWITCHES = ("RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED", "RINGRIFT_CLUSTER_HEALING_ENABLED")
-STATE_DIR_VARIABLE = "RINGRIFT_P2P_STATE_DIR"
 # It records a wrong public address for later runs that can't probe it, such as one with a limit.
 WRONG_ADDRESS_VARIABLE = "ORCHESTRATOR_WRONG_ADDRESS"
 # These variables are kept once they are set. Without them, a node would lose its state or become a second leader.
-PERSISTENT_VARIABLES = (
-    "RINGRIFT_CONSENSUS_MODE",
-    "RINGRIFT_RAFT_ENABLED",
-    STATE_DIR_VARIABLE,
-    _saved_command.CORRECTED_VARIABLE,
-)
+PERSISTENT_VARIABLES = (CONSENSUS_VARIABLE, RAFT_VARIABLE, STATE_DIR_VARIABLE, _saved_command.CORRECTED_VARIABLE)
 _NO_ZOMBIE_CHECK = "--no-zombie-check"
 
 
@@ -48,14 +51,13 @@ def new_folder(settings: NodeSettings, observation: Observation) -> str | None:
 
 def overridden_voters(settings: NodeSettings, observation: Observation) -> list[str]:
     """Return a warning if the hosts file overrides the voters in the node's original startup configuration."""
-    if _original_startup.VOTERS_VARIABLE in settings["environment"]:
+    if VOTERS_VARIABLE in settings["environment"]:
         return []
     mechanisms = [mechanism for mechanism in observation["start_mechanisms"] if mechanism["active"]]
     environments = [observation["running"]["environment"], *(mechanism["environment"] for mechanism in mechanisms)]
-    voters = [variables.get(_original_startup.VOTERS_VARIABLE) for variables in environments]
+    voters = [variables.get(VOTERS_VARIABLE) for variables in environments]
     return [
-        f"{_original_startup.VOTERS_VARIABLE}={value} is not kept: the hosts file says who votes, "
-        "unless orchestrator_environment has it"
+        f"{VOTERS_VARIABLE}={value} is not kept: the hosts file says who votes, unless orchestrator_environment has it"
         for value in voters
         if value
     ][:1]
@@ -75,10 +77,10 @@ def environment(
     `folder` and `state_dir` are None unless they change.
     """
     variables = {
-        "RINGRIFT_NODE_ID": node_id,
+        NODE_ID_VARIABLE: node_id,
         COORDINATOR_VARIABLE: "true" if plan["coordinator"] else "",
         # It would override the hosts file.
-        _original_startup.VOTERS_VARIABLE: "",
+        VOTERS_VARIABLE: "",
         **{
             name: value
             for name, value in observation["written"]["environment"].items()
@@ -86,10 +88,10 @@ def environment(
         },
     }
     optional = {
-        "RINGRIFT_PREFER_PUBLIC_IP": "1" if plan["prefer_public"] else None,
+        PREFER_PUBLIC_VARIABLE: "1" if plan["prefer_public"] else None,
         WRONG_ADDRESS_VARIABLE: plan["wrong_address"],
-        "RINGRIFT_CONSENSUS_MODE": settings["consensus"],
-        "RINGRIFT_RAFT_ENABLED": "false" if plan["without_raft"] else None,
+        CONSENSUS_VARIABLE: settings["consensus"],
+        RAFT_VARIABLE: "false" if plan["without_raft"] else None,
         **dict.fromkeys(HEALER_SWITCHES, "0" if plan["coordinator"] and not settings["remote_healers"] else None),
         STATE_DIR_VARIABLE: state_dir,
         original_command.PYTHON_VARIABLE: settings["python"] if "python" in settings["asked"] else None,
@@ -100,7 +102,7 @@ def environment(
     }
     variables.update((name, str(value)) for name, value in optional.items() if value)
     if settings["cluster_token"]:
-        variables.update(RINGRIFT_CLUSTER_AUTH_TOKEN_FILE=secrets.TOKEN_FILE, RINGRIFT_CLUSTER_AUTH_TOKEN="")
+        variables.update({TOKEN_FILE_VARIABLE: secrets.TOKEN_FILE, TOKEN_VARIABLE: ""})
     variables.update((name, str(value)) for name, value in settings["environment"].items())
     return variables
 

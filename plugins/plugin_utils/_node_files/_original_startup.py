@@ -10,8 +10,9 @@ from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node.command import PIPELINE_SCRIPTS, SERVICE_NAME
 from ...module_utils._node.secrets import MASK
 from ...module_utils._observation.schema import NextStart, Observation, RunningOrchestrator, StartMechanism
+from ...module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ...module_utils._starts.environment_files import is_true
-from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE, precedence
+from ...module_utils._starts.mechanisms import precedence
 from .._base._host import Host
 from .._observation._facts import Observations
 from ._types import OriginalStartupSummary, ProviderPathUsage
@@ -19,7 +20,6 @@ from ._types import OriginalStartupSummary, ProviderPathUsage
 UNIT_FOLDER = "/etc/systemd/system/"
 # Earlier releases kept the settings of a replaced unit here.
 LEGACY_DROP_IN_PATH = f"{UNIT_FOLDER}{SERVICE_NAME}.service.d/50-ringrift-p2p-kept.conf"
-VOTERS_VARIABLE = "RINGRIFT_P2P_VOTERS"
 ADVERTISE_PORT = "--advertise-port"
 # The settings that the managed unit or its drop-in sets.
 _MANAGED_UNIT_KEYS = re.compile(

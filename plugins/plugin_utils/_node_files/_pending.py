@@ -6,8 +6,9 @@
 import typing as t
 
 from ...module_utils._node import firewall
+from ...module_utils._ringrift.launch import HEALER_SWITCHES
 from .._observation._facts import file_digest
-from . import _firewall, _migrations, _original_command, _paths
+from . import _firewall, _migrations, _paths
 
 if t.TYPE_CHECKING:
     from ._desired_state import DesiredNode
@@ -30,7 +31,7 @@ def requested_changes(node: DesiredNode) -> list[str]:
 def lacks_healer_switches(node: DesiredNode) -> bool:
     """Return whether the node's managed files don't switch the remote healers off yet, although they should."""
     written = node.observation["written"]
-    switches = node.environment().keys() & _original_command.HEALER_SWITCHES
+    switches = node.environment().keys() & HEALER_SWITCHES
     lacks_any = any(not written["environment"].get(name) for name in switches)
     return bool(written["generation"]) and not node.settings["remote_healers"] and lacks_any
 

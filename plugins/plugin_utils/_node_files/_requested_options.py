@@ -8,6 +8,7 @@ import typing as t
 from ...module_utils._node import secrets
 from ...module_utils._observation import process
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import CONSENSUS_VARIABLE
 from ._types import NodeSettings
 
 # Options that only take effect with the managed files.
@@ -16,7 +17,7 @@ NEED_MANAGED_FILES = ("firewall", "hosts_content", "restart_seconds", "stop_seco
 
 def masked_start_options(settings: NodeSettings) -> tuple[dict[str, str], list[str]]:
     """Return the operator's variables and arguments as nodes report them, with secrets masked."""
-    consensus = {"RINGRIFT_CONSENSUS_MODE": settings["consensus"]} if settings["consensus"] else {}
+    consensus = {CONSENSUS_VARIABLE: settings["consensus"]} if settings["consensus"] else {}
     variables = {name: str(value) for name, value in {**consensus, **settings["environment"]}.items()}
     return secrets.mask_secret_variables(variables), secrets.mask_arguments(
         [str(word) for word in settings["extra_args"]]

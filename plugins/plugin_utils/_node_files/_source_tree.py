@@ -16,7 +16,8 @@ import tarfile
 import typing as t
 from pathlib import Path
 
-from ...module_utils._release.layout import MAX_RELEASE_BYTES, SCRIPT
+from ...module_utils._release.layout import MAX_RELEASE_BYTES
+from ...module_utils._ringrift.layout import SCRIPT
 from .._base import _macos
 
 # Where the orchestrator's folder may be in a source.

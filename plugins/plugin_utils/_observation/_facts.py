@@ -10,6 +10,7 @@ import typing as t
 
 from ...module_utils._cluster.view import View
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.layout import DOTENV_FILES
 from ...module_utils._starts.environment_files import is_true
 from ...module_utils._starts.mechanisms import CoordinatorSetting
 from ...module_utils._starts.processes import PublicProcess
@@ -21,7 +22,6 @@ Observations = t.Mapping[str, Observation]
 Views = t.Mapping[str, View | None]
 # How many voters RingRift's orchestrator needs for an election. Its coordinator leads even without other voters.
 UPSTREAM_MIN_VOTERS = 2
-DOTENV_FILES = (".env.local", ".env")
 # Since February 2026, RingRift's orchestrator reads the coordinator variable only from its process environment.
 DOTENV_IGNORED_SINCE = 1769904000.0
 # The error of a probe whose result a playbook has left out of its own observation.
@@ -80,8 +80,8 @@ def process_age(observation: Observation) -> float | None:
     return max(0.0, observation["time"] - max(start_times)) if start_times else None
 
 
-def is_upstream(observation: Observation) -> bool:
-    """Return whether the node is known to have RingRift's orchestrator (upstream)."""
+def has_code(observation: Observation) -> bool:
+    """Return whether the node is known to have the code of RingRift's orchestrator."""
     return observation["orchestrator"]["kind"] == "field"
 
 
@@ -113,7 +113,7 @@ def unknown_preferred_leader(cluster: Cluster, observations: Observations) -> st
 def coordinator_settings(observation: Observation) -> list[CoordinatorSetting]:
     """Return the settings that make the node a coordinator, now or after its next start."""
     revision_time = observation["orchestrator"]["revision_time"]
-    ignores_dotenv = is_upstream(observation) and revision_time is not None and revision_time >= DOTENV_IGNORED_SINCE
+    ignores_dotenv = has_code(observation) and revision_time is not None and revision_time >= DOTENV_IGNORED_SINCE
     return [
         setting
         for setting in observation["coordinator_environment"]

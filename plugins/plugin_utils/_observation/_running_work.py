@@ -8,7 +8,7 @@ import typing as t
 from ...module_utils._cluster.work_queue import WorkQueue
 from ...module_utils._observation.schema import Observation
 from ...module_utils._service.busy import JobKind, Work
-from ._facts import is_upstream, process_age
+from ._facts import has_code, process_age
 
 # Items of these types run as processes, which the node finds itself.
 _RUN_AS_PROCESS = ("selfplay", "training")
@@ -27,7 +27,7 @@ def of_node(observation: Observation, queues: t.Iterable[WorkQueue]) -> list[Wor
 
 def only_in_queue(observation: Observation, queues: t.Iterable[WorkQueue]) -> list[Work]:
     """Return the work inside an orchestrator whose log shows none. The log is better, because claims expire."""
-    if observation["logs_work"] or not is_upstream(observation):
+    if observation["logs_work"] or not has_code(observation):
         return []
     running: list[Work] = []
     for queue in queues:

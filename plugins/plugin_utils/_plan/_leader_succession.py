@@ -10,8 +10,8 @@ A node makes itself leader if RINGRIFT_IS_COORDINATOR is set, or if its own copy
 import typing as t
 
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ...module_utils._starts.environment_files import is_true
-from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from .._base import _providers
 from .._hosts_file._types import Cluster
 from .._observation import _facts
@@ -29,12 +29,12 @@ def has_taken_over(observation: Observation) -> bool:
 
 def claims_lead(observation: Observation) -> bool:
     """Return whether RingRift's orchestrator has taken over on a node, or runs with the variable that makes it."""
-    return runs_as_coordinator(observation) or (_facts.is_upstream(observation) and has_taken_over(observation))
+    return runs_as_coordinator(observation) or (_facts.has_code(observation) and has_taken_over(observation))
 
 
 def runs_as_coordinator(observation: Observation) -> bool:
     """Return whether RingRift's orchestrator runs with the variable that makes it take over again and again."""
-    return _facts.is_upstream(observation) and is_true(observation["running"]["environment"].get(COORDINATOR_VARIABLE))
+    return _facts.has_code(observation) and is_true(observation["running"]["environment"].get(COORDINATOR_VARIABLE))
 
 
 def prefers_itself(name: str, observation: Observation) -> bool:
@@ -50,11 +50,7 @@ def former_leaders(leader: str, observations: t.Mapping[str, Observation]) -> li
         leads = claims_lead(observation) and (is_replacing or observation["forced_leader"])
         # A node that does not respond can't report its forced-leader flag.
         has_led = not _facts.responds(observation) and _facts.coordinator_settings(observation)
-        if (
-            name != leader
-            and _facts.is_upstream(observation)
-            and (leads or has_led or prefers_itself(name, observation))
-        ):
+        if name != leader and _facts.has_code(observation) and (leads or has_led or prefers_itself(name, observation)):
             names.append(name)
     return names
 
@@ -102,6 +98,6 @@ def choose_standby(cluster: Cluster, candidates: t.Mapping[str, Observation], bl
     suitable = [
         name
         for name, observation in candidates.items()
-        if _may_succeed(name, cluster) and _facts.is_upstream(observation) and name not in blocked
+        if _may_succeed(name, cluster) and _facts.has_code(observation) and name not in blocked
     ]
     return min(suitable, key=drawbacks, default=None)

@@ -11,8 +11,6 @@ from ...module_utils._starts.environment_files import is_true
 from .._observation import _facts, _failure_detector, _presence
 from .._observation._presence import Presence
 
-RAFT_VARIABLE = "RINGRIFT_RAFT_ENABLED"
-
 
 def raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> list[str]:
     """Return the voters that run Raft. If any of them does, voters that could not be observed count, too."""
@@ -31,7 +29,7 @@ def runs_raft(observation: Observation) -> bool:
     orchestrator = observation["orchestrator"]
     installed = orchestrator["engines"]["pysyncobj"]
     enabled = is_true(orchestrator["modes"]["raft"])
-    return _facts.is_upstream(observation) and bool(installed) and enabled
+    return _facts.has_code(observation) and bool(installed) and enabled
 
 
 def leads_raft(name: str, observation: Observation) -> bool:

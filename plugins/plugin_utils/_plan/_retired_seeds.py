@@ -10,6 +10,7 @@ import typing as t
 
 from ...module_utils._node.address import is_ip_address, is_public
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import SEED_LISTS
 from ...module_utils._starts import invocation
 from .._base._host import Host
 from .._hosts_file import _values
@@ -22,7 +23,7 @@ def _host_of(address: str) -> str:
 
 def managed_list(environment: t.Mapping[str, str | None]) -> list[str]:
     """Return the seeds that a run has put into all variables. The operator may have given one of them other seeds."""
-    lists = [invocation.split_addresses(environment.get(name) or "") for name in invocation.SEED_LISTS]
+    lists = [invocation.split_addresses(environment.get(name) or "") for name in SEED_LISTS]
     return [address for address in lists[0] if all(address in other for other in lists)]
 
 

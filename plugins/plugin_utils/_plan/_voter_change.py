@@ -14,10 +14,10 @@ from ...module_utils._cluster import guard
 from ...module_utils._cluster import view as _view
 from ...module_utils._cluster.view import ClusterState
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import VOTERS_VARIABLE
 from .._base import _text
 from .._hosts_file import _file_findings
 from .._hosts_file._types import Cluster
-from .._node_files._original_startup import VOTERS_VARIABLE
 from .._observation._facts import UPSTREAM_MIN_VOTERS, Observations, Views, process_age
 
 NodeNames = t.Sequence[str]

@@ -10,7 +10,7 @@ from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
 from .._diagnosis.node import _config_drift
-from .._observation._facts import Observations, is_upstream
+from .._observation._facts import Observations, has_code
 from . import _console, _job_text, _plan_file, _request
 from ._run_types import RunPlan, RunSetup, canaries, skipped_at_once
 from ._types import PlannedWave, SavedPlan
@@ -91,7 +91,7 @@ def gossip_warning(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], s
             for entry in run_plan["nodes"][name]["files"]
             if entry["path"].endswith(_config_drift.HOSTS_FILE_SUFFIX)
         ]
-        if is_upstream(observation) and not all(_plan_file.is_up_to_date(entry, observation) for entry in written):
+        if has_code(observation) and not all(_plan_file.is_up_to_date(entry, observation) for entry in written):
             names.append(name)
     return (
         [f"gossip   the hosts file of {_text.join_names(names, 4)} will spread to all nodes or be overwritten"]

@@ -27,7 +27,7 @@ import time
 import types
 
 from ansible_collections.ringrift.p2p.plugins import action, module_utils, modules
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, parallel
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, http, parallel
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, hosts_digest, procfs, safe_paths
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
@@ -328,7 +328,7 @@ class Cluster:
             (voters.Clock, "now", staticmethod(now)),
             (voters.Clock, "sleep", staticmethod(self.sleep)),
             (TrialStore.__init__, "__defaults__", (now, None)),
-            (http.sample_node, "__defaults__", (now,)),
+            (api.sample_node, "__defaults__", (now,)),
             # The collection syncs every file and folder that it writes, which is when they get their time.
             (os, "fsync", lambda descriptor: os.utime(descriptor, (self.now, self.now))),
             (os, "stat", stat),
@@ -391,13 +391,13 @@ class Cluster:
 
     def _network(self):
         def sample_round(endpoints, timeout, now=None):
-            return {"time": self.now, "nodes": {name: http.sample_node(endpoints[name], timeout) for name in endpoints}}
+            return {"time": self.now, "nodes": {name: api.sample_node(endpoints[name], timeout) for name in endpoints}}
 
         return [
             (http, "_open", self._connect),
             (_open_ports, "_lacks_route", lambda _address: False),
             (http, "_request", self._response),
-            (http, "sample_round", sample_round),
+            (api, "sample_round", sample_round),
             # Its thread would advance the clock out of turn, and a simulated process needs no waking.
             (http, "keep_awake", lambda _address: None),
             (socket, "gethostname", lambda: self.current.name if self.current else "controller"),

@@ -11,7 +11,7 @@ import sys
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
 from ansible_collections.ringrift.p2p.plugins.modules import cluster_health
 from ansible_collections.ringrift.p2p.tests.support.ports import LIMIT
 
@@ -75,7 +75,7 @@ def test_a_node_counted_as_down_costs_its_vote(cluster, health):
 
 def test_a_new_leader_starts_the_count_again(cluster, run_module, monkeypatch):
     three = cluster()
-    sample, changed = http.sample_round, []
+    sample, changed = api.sample_round, []
 
     def sample_round(*arguments):
         """Has another one lead as soon as all of them have told of the first one for a second."""
@@ -85,7 +85,7 @@ def test_a_new_leader_starts_the_count_again(cluster, run_module, monkeypatch):
             changed.append(time.monotonic())
         return sampled
 
-    monkeypatch.setattr(http, "sample_round", sample_round)
+    monkeypatch.setattr(api, "sample_round", sample_round)
     began = time.monotonic()
     answer = run_module(
         cluster_health, endpoints=three.endpoints, voters=["a", "b", "c"], stable_for=1.5, timeout=LIMIT, **QUICK

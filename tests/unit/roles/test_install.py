@@ -15,7 +15,8 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import SCRIPT, UNFINISHED
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UNFINISHED
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import SCRIPT
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _installation_result
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -12,7 +12,7 @@ from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings
 from ..._hosts_file._types import Cluster
 from ..._observation import _failure_detector
-from ..._observation._facts import Observations, is_upstream
+from ..._observation._facts import Observations, has_code
 from .._view import ClusterView
 
 # A file only counts as newer by more than this many seconds, because the clocks of nodes and controller differ.
@@ -70,7 +70,7 @@ def older_hosts_file(
 def _gets_gossip(observation: Observation) -> bool:
     """Return whether the node runs RingRift's orchestrator, and has joined the cluster."""
     view = observation["view"]
-    return is_upstream(observation) and bool(view and view["answers"] and view["leader_id"])
+    return has_code(observation) and bool(view and view["answers"] and view["leader_id"])
 
 
 def _spreading_hosts_file(
@@ -80,7 +80,7 @@ def _spreading_hosts_file(
 
     A copy of the operator's file is harmless, with or without this run's edits. So is an older file.
     """
-    copies = {name: observation["hosts_file"] for name, observation in observations.items() if is_upstream(observation)}
+    copies = {name: observation["hosts_file"] for name, observation in observations.items() if has_code(observation)}
     modified = {name: copy["modified"] for name, copy in copies.items() if copy["modified"]}
     newest = max(modified, key=modified.__getitem__, default=None)
     if newest is None or copies[newest]["sha256"] in (saved_digest, cluster["digest"]) or modified[newest] < saved_at:

@@ -6,11 +6,13 @@
 import shlex
 import typing as t
 
+from ....module_utils._ringrift.launch import TOKEN_VARIABLE
+from ....module_utils._ringrift.layout import DOTENV_FILES
 from ..._base import _text
 from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation._facts import DOTENV_FILES, Observations, is_upstream
+from ..._observation._facts import Observations, has_code
 from ..._observation._tokens import NO_TOKEN, tokens_in_use, with_likely_values
 from .._view import ClusterView
 
@@ -28,7 +30,7 @@ def find(view: ClusterView) -> list[Finding]:
     finding = _findings.make("TOKEN_MISMATCH.differs", None, evidence)
     if leader in with_token and not view.is_managed(leader) and len(with_token) < len(tokens):
         finding = _findings.make("TOKEN_MISMATCH.leader_requires", None, evidence, {"leader": str(leader)})
-    elif 2 * len(with_token) < len(tokens) and all(map(is_upstream, view.active.values())):
+    elif 2 * len(with_token) < len(tokens) and all(map(has_code, view.active.values())):
         # Giving the token to one voter after another would partition them.
         if lacking or not view.context.token_given:
             search = _search_command(list(filter(view.is_managed, with_token)), view.active)
@@ -44,7 +46,7 @@ def _search_command(nodes: t.Sequence[str], observations: Observations) -> Comma
     folders = {observations[name]["orchestrator"]["path"] for name in nodes if name in observations}
     paths = [*STARTUP_FOLDERS, *sorted(f"{folder}/{name}" for folder in folders if folder for name in DOTENV_FILES)]
     # Most of these paths don't exist, which must not fail the command.
-    script = f"grep -rls -e RINGRIFT_CLUSTER_AUTH_TOKEN -e --auth-token {shlex.join(paths)} | sort"
+    script = f"grep -rls -e {TOKEN_VARIABLE} -e --auth-token {shlex.join(paths)} | sort"
     return _findings.on_nodes(_findings.script_on_node(script, "reads"), nodes) if nodes else None
 
 

@@ -12,6 +12,7 @@ import typing as t
 from ....module_utils._cluster import guard
 from ....module_utils._cluster.view import same_voters
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.launch import VOTERS_VARIABLE
 from ..._base import _text
 from ..._base._command import Command
 from ..._findings import _catalogue, _findings
@@ -19,9 +20,8 @@ from ..._findings._advice import ObstacleName
 from ..._findings._catalogue import Cause, Trait
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._node_files._original_startup import VOTERS_VARIABLE
 from ..._observation import _failure_detector
-from ..._observation._facts import UPSTREAM_MIN_VOTERS, is_upstream, reported_voters
+from ..._observation._facts import UPSTREAM_MIN_VOTERS, has_code, reported_voters
 from ..._plan import _voter_change
 from .._view import ClusterView, NodeView, for_each_node
 from . import _stuck_voters
@@ -68,7 +68,7 @@ def has_other_voters(name: str, observation: Observation, cluster: Cluster) -> b
         return False
     # A node that does not vote can keep its list until its next start, if most of its voters are still voters.
     most_are_listed = len(set(used) & set(listed)) > len(set(used)) // 2
-    return not (is_upstream(observation) and name not in (*used, *listed) and most_are_listed)
+    return not (has_code(observation) and name not in (*used, *listed) and most_are_listed)
 
 
 @for_each_node
@@ -85,7 +85,7 @@ def check_voter_list(node: NodeView) -> list[Finding]:
     has_drift = any(item["node"] == node.name and item["code"] in Trait.DRIFT.codes for item in view.findings)
     if _voter_change.has_own_voters(observation):
         evidence.append(f"{VOTERS_VARIABLE} is set in its environment, and overrides the hosts file")
-    elif node.name in view.context.targets and not has_drift and is_upstream(observation):
+    elif node.name in view.context.targets and not has_drift and has_code(observation):
         return [_findings.make("VOTERS_DIFFER.not_restarted", node.name, evidence)]
     return [_findings.make("VOTERS_DIFFER.other_list", node.name, evidence)]
 

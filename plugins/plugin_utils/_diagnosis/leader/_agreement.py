@@ -9,7 +9,7 @@ All functions are pure.
 import typing as t
 
 from ....module_utils._cluster.view import ClusterState, View
-from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._advice import ObstacleName
@@ -20,8 +20,8 @@ from ..._observation import _presence
 from ..._observation._facts import (
     Observations,
     coordinator_settings,
+    has_code,
     is_from_dotenv,
-    is_upstream,
     unknown_preferred_leader,
 )
 from ..._plan import _leader_succession, _raft
@@ -46,7 +46,7 @@ def check_coordinator(node: NodeView) -> t.Iterator[Finding]:
     if node.plan["coordinator"]:
         # Some versions ignore the variable in .env files, so it may have no effect there.
         knows_version = observation["orchestrator"]["revision_time"] is not None
-        if not is_upstream(observation) or any(knows_version or not is_from_dotenv(setting) for setting in declared):
+        if not has_code(observation) or any(knows_version or not is_from_dotenv(setting) for setting in declared):
             return
         if node.view.cluster["preferred_leader"] != node.name:
             evidence = f"it is the coordinator, but no setting on the node reliably sets {COORDINATOR_VARIABLE}=true"
@@ -56,7 +56,7 @@ def check_coordinator(node: NodeView) -> t.Iterator[Finding]:
                 f"it is the preferred leader but does not lead; it needs {COORDINATOR_VARIABLE}=true and a restart"
             )
             yield _findings.make("COORDINATOR_ENV.missing", node.name, [evidence])
-    elif declared and (is_upstream(observation) or node.host["discrete_gpu"]) and not _may_coordinate(node):
+    elif declared and (has_code(observation) or node.host["discrete_gpu"]) and not _may_coordinate(node):
         places = []
         for setting in declared:
             line = f":{setting['line']}" if setting["line"] else ""
@@ -177,7 +177,7 @@ def _restarted_anyway(view: ClusterView, leader: str | None) -> set[str]:
     deferred = _repairs.deferred_nodes(view.findings, view.state, view.observed, view.context.targets)
     involved = {*view.cluster["voters"], *view.state["leaders_seen"], leader}
     # RingRift's leader leads again as soon as it is back.
-    returning = leader if leader in view.observed and is_upstream(view.observed[str(leader)]) else None
+    returning = leader if leader in view.observed and has_code(view.observed[str(leader)]) else None
     repaired = set()
     for finding in view.findings:
         name, code = finding["node"], finding["code"]
@@ -225,7 +225,7 @@ def _has_undisputed_leader(state: ClusterState, responses: t.Mapping[str, View],
         for name in state["leaders_seen"]
         if _presence.presence_of(name, list(responses.items())) is _presence.Presence.HEARTBEAT_ONLY
     ]
-    return len(claiming) == 1 and state["leaders_seen"] == claiming and all(map(is_upstream, observations.values()))
+    return len(claiming) == 1 and state["leaders_seen"] == claiming and all(map(has_code, observations.values()))
 
 
 def _disagreeing(
@@ -236,7 +236,7 @@ def _disagreeing(
     claiming = [name for name, view in responses.items() if view["roles_seen"] == ["leader"]]
     voters = [name for name in cluster["voters"] if name in responses]
     coordinator = str(plan["leader"] or plan["coordinator"])
-    may_coordinate = bool(plan["leader"]) or (coordinator in observations and is_upstream(observations[coordinator]))
+    may_coordinate = bool(plan["leader"]) or (coordinator in observations and has_code(observations[coordinator]))
     if not claiming:
         if coordinator in responses and may_coordinate and not any(leaders_seen.values()):
             return {coordinator: "there is no leader, and only this node can start an election"}

@@ -6,6 +6,7 @@
 import statistics
 import typing as t
 
+from ....module_utils._cluster import api
 from ....module_utils._cluster.self_report import SelfReport
 from ..._base import _text
 from ..._findings import _catalogue, _findings
@@ -27,7 +28,7 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     if not (leader and report) or view.is_managed(leader):
         return
     problems: dict[Cause, str | None] = {
-        "PROBE_FAILED.no_result": report["health_error"] and f"/health of {report['health_error']}",
+        "PROBE_FAILED.no_result": report["health_error"] and f"{api.HEALTH} of {report['health_error']}",
         "PROBE_FAILED.leader_log": view.leader_log.read_error,
         "STATUS_UNREADABLE": report["status_error"],
     }
@@ -95,7 +96,7 @@ def check_standby(view: ClusterView) -> t.Iterator[Finding]:
     """Report that RingRift's software has one leader, and no host that is meant to replace it."""
     leader = view.state["leader"] if view.state["leader_agreed"] else None
     is_relevant = any(
-        _facts.is_upstream(observation) and _protection.is_protected(observation) is not None
+        _facts.has_code(observation) and _protection.is_protected(observation) is not None
         for observation in view.observed.values()
     )
     has_standby = any(

@@ -6,12 +6,12 @@
 import typing as t
 
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.launch import HEALER_SWITCHES
 from ....module_utils._starts.environment_files import is_true
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._node_files._original_command import HEALER_SWITCHES
-from ..._observation._facts import coordinator_settings, is_upstream
+from ..._observation._facts import coordinator_settings, has_code
 from .. import _mac_commands
 from .._view import ClusterView
 
@@ -25,7 +25,7 @@ AUTO_DEPLOYER = (
 def find(view: ClusterView) -> list[Finding]:
     """Report the healers, which only run on a leader."""
     leader = view.leader
-    running = {name: item for name, item in view.active.items() if is_upstream(item) and item["running"]["pid"]}
+    running = {name: item for name, item in view.active.items() if has_code(item) and item["running"]["pid"]}
     if not running:
         return []
     leading = {name: item for name, item in running.items() if name == leader or coordinator_settings(item)}

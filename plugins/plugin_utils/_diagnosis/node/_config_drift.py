@@ -8,15 +8,16 @@ import typing as t
 from ....module_utils._node.files import FileState
 from ....module_utils._node.firewall import MEMBERS_FILE
 from ....module_utils._observation.schema import HostsFile, Observation
+from ....module_utils._ringrift.layout import HOSTS_FILE
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._node_files import _paths
-from ..._observation._facts import file_digest, file_mode, is_upstream
+from ..._observation._facts import file_digest, file_mode, has_code
 from .._types import NodeTarget
 from .._view import NodeView, for_each_node
 from ._checkout import describe_stale_files
 
-HOSTS_FILE_SUFFIX = "/config/distributed_hosts.yaml"
+HOSTS_FILE_SUFFIX = f"/{HOSTS_FILE}"
 
 
 @for_each_node
@@ -25,7 +26,7 @@ def find(node: NodeView) -> list[Finding]:
     target = node.view.context.targets.get(node.name)
     if not target:
         return []
-    keeps_hosts_file = is_upstream(node.observation) or node.view.context.older_hosts_file
+    keeps_hosts_file = has_code(node.observation) or node.view.context.older_hosts_file
     if node.connected and keeps_hosts_file and not target["asked"]:
         # RingRift's software copies the hosts file from node to node.
         files = {path: digest for path, digest in target["files"].items() if not path.endswith(HOSTS_FILE_SUFFIX)}

@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ....module_utils._cluster import api
 from ..._findings import _findings
 from ..._findings._catalogue import Cause, Trait
 from ..._findings._findings import Finding
@@ -17,7 +18,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     """Report the node's failed probes."""
     errors = {name: error for name, error in node.observation["errors"].items() if error != NOT_REPORTED}
     if health_route_fails(node.observation):
-        errors.setdefault("view", f"/health of {node.observation['health_error']}")
+        errors.setdefault("view", f"{api.HEALTH} of {node.observation['health_error']}")
     evidence = [f"{name}: {errors[name]}" for name in sorted(errors, key=lambda name: (name != "disk", name))]
     # The probe of the disk names the folder that does not respond.
     cause: Cause = "PROBE_FAILED.storage_hangs" if errors.get("disk", "").startswith("/") else "PROBE_FAILED.no_result"

@@ -17,7 +17,7 @@ from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation import _failure_detector
 from ..._observation._facts import (
-    is_upstream,
+    has_code,
     orchestrator_processes,
     process_age,
     reported_node_id,
@@ -108,7 +108,7 @@ def _without_lsof(observation: Observation) -> list[str]:
     command_lines = [
         mechanism["arguments"] or [] for mechanism in observation["start_mechanisms"] if mechanism["active"]
     ]
-    if not is_upstream(observation) or observation["tools"]["lsof"] is not False:
+    if not has_code(observation) or observation["tools"]["lsof"] is not False:
         return []
     if any("--no-zombie-check" in arguments for arguments in command_lines):
         return []

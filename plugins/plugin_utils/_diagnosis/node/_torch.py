@@ -11,7 +11,7 @@ from ....module_utils._release import pytorch
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import is_upstream
+from ..._observation._facts import has_code
 from .. import _commands
 
 # A build from source, such as `2.5.0a0+872d972`, supports whichever GPU architectures its builder chose.
@@ -75,7 +75,7 @@ def _failed_test(node: str, observation: Observation) -> Finding | None:
 
 def _without_version(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Assessment:
     error = observation["errors"].get("orchestrator")
-    if not working or not (error or is_upstream(observation)):
+    if not working or not (error or has_code(observation)):
         # Without an orchestrator, there is no interpreter to check, so the driver alone decides.
         return Assessment(working)
     python = observation["orchestrator"]["interpreter"] or "the orchestrator's interpreter"

@@ -11,6 +11,7 @@ import typing as t
 
 from ....module_utils._observation.models import pushed_folder
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.log import ROUND_TIMEOUT
 from ....module_utils._service import work_log
 from ..._base import _text
 from ..._findings import _findings
@@ -117,7 +118,7 @@ def _events(node: Observation, work: Work, name: str) -> t.Iterator[tuple[float,
     if node["logs_work"] or claim_age is None:
         return
     for entry in node["journal"]["errors"]:
-        timeout = work_log.TIMEOUT.match(entry["message"])
+        timeout = ROUND_TIMEOUT.match(entry["message"])
         if timeout and 0 <= entry["last"] - (work.now - claim_age) <= float(timeout[1]) + SAME_MOMENT:
             yield entry["last"], float(timeout[1])
 

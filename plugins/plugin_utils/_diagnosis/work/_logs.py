@@ -15,6 +15,7 @@ from ....module_utils._cluster.self_report import SelfReport
 from ....module_utils._observation import logged_errors
 from ....module_utils._observation.schema import LoggedError, Observation
 from ....module_utils._release.seeds import SOURCE_FOLDERS
+from ....module_utils._ringrift.log import BROKEN_HEARTBEATS
 from ..._base import _text
 from ..._base._command import Command
 from ..._findings import _findings
@@ -33,12 +34,6 @@ MIN_FAILED_RUNS = 3  # RECURRING_ERROR.loop
 # The orchestrator has started all its loops after this many seconds.
 STARTUP_SECONDS = 60.0
 SHOWN_ERRORS = 3
-# The loop that sends the heartbeats logs this for every exception, and then skips the rest of its round. A restart with
-# the same software repeats those that are mistakes in its code or installation.
-_BROKEN_HEARTBEATS = re.compile(
-    r"Heartbeat error: .*(No module named '(?P<package>\w+)|has no attribute|is not defined|cannot import name"
-    r"|keyword argument|positional argument|object is not|(Attribute|Name|Type|Key|Import|UnboundLocal)Error)"
-)
 
 
 class Quote(t.NamedTuple):
@@ -57,7 +52,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
         return
     entries, now = observation["journal"]["errors"], observation["time"]
     for entry in entries if name in view.disconnected else ():
-        if _recurs(entry, now) and (match := _BROKEN_HEARTBEATS.match(_quote(entry))):
+        if _recurs(entry, now) and (match := BROKEN_HEARTBEATS.match(_quote(entry))):
             finding = _findings.make("RECURRING_ERROR.broken_heartbeats", name, [_evidence(entry)])
             if match["package"] not in (None, *SOURCE_FOLDERS):
                 finding = _findings.with_command(finding, _commands.install_command(observation, match["package"]))

@@ -10,8 +10,9 @@ import os
 import typing as t
 
 from ....module_utils._cluster.work_queue import FETCH_SECONDS, FinishedTraining
-from ....module_utils._node.model_files import CANDIDATE, COPY_PREFIX
+from ....module_utils._node.model_files import COPY_PREFIX
 from ....module_utils._observation.schema import ModelFile
+from ....module_utils._ringrift.layout import CANDIDATE
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._catalogue import Cause

@@ -6,6 +6,7 @@
 import shlex
 import typing as t
 
+from ....module_utils._cluster import api
 from ....module_utils._cluster.work_queue import ABANDONED_SECONDS, WorkType
 from ..._base import _text
 from ..._base._command import Command
@@ -46,7 +47,7 @@ def check_queue(view: ClusterView) -> t.Iterator[Finding]:
     elif report and report["queue_error"] and not work.queue:
         yield _findings.make("WORK_STUCK.unreadable", None, [f"{work.leader}: {report['queue_error']}"], names)
     elif report and report["queue_size"] and work.queue and not work.types:
-        evidence = f"/status of {work.leader} counts items, but /work/history is empty"
+        evidence = f"{api.STATUS} of {work.leader} counts items, but {api.WORK_HISTORY} is empty"
         yield _findings.make("WORK_STUCK.no_history", None, [evidence], names)
     elif work.queue and (period := view.activity["queue_full"]):
         cause: Cause = "WORK_STUCK.stays_full" if _activity.length(period) >= delay(work) else "WORK_STUCK.full"

@@ -54,9 +54,7 @@ def with_activity(view: ClusterView) -> ClusterView:
 
 def _checkouts(view: ClusterView) -> dict[str, str]:
     hosts = view.cluster["hosts"]
-    found = {
-        name: _activity.address_of(hosts[name]) for name, node in view.observed.items() if _facts.is_upstream(node)
-    }
+    found = {name: _activity.address_of(hosts[name]) for name, node in view.observed.items() if _facts.has_code(node)}
     return {name: address for name, address in {**view.earlier["checkouts"], **found}.items() if name in hosts}
 
 

@@ -7,11 +7,11 @@ Each node is evaluated by itself, because the leader's queue keeps moving while 
 """
 
 import os
-import re
 import typing as t
 
 from ....module_utils._cluster.work_queue import FinishedTraining
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.log import NO_TRAINING_DATA
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._findings import Finding
@@ -27,8 +27,6 @@ from ._workers import Work, disabled_work, takes_work, work_of
 WAIT_FACTOR = 6  # NO_WORK.no_training
 # A node that may not train returns the item within this many seconds.
 RETURN_SECONDS = 60.0
-# Every node fails a board that has no data yet, so that only shows that the node has tried.
-_NO_DATA = re.compile(r"Training data not found|no_training_data")
 
 
 def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
@@ -107,7 +105,7 @@ def _extended(earlier: Trainings | None, view: ClusterView, work: Work, name: st
         last, count = failed[-1], sum(tally["count"] for tally in failed)
         error = last["error"] or last["quote"]
         known = {**known, "failures": max(known["failures"], count), "failed_at": last["last_at"], "error": error}
-    has_tried = any(_NO_DATA.match(entry["message"]) for entry in node["journal"]["errors"])
+    has_tried = any(NO_TRAINING_DATA.match(entry["message"]) for entry in node["journal"]["errors"])
     is_passed_over = (has_tried or _queue.has_training_for(work, name)) and work.has_room(name)
     if is_passed_over and has_ready_gpu(view, name):
         return {**known, "waited": _activity.extended(known["waited"], work.now, 0.0)}
@@ -121,7 +119,7 @@ def _failures_since(view: ClusterView, name: str, since: float) -> list[Tally]:
 
 def lacks_data(tally: Tally) -> bool:
     """Return whether trainings have failed because their board has no data."""
-    return _NO_DATA.match(tally["error"] or "") is not None
+    return NO_TRAINING_DATA.match(tally["error"] or "") is not None
 
 
 def has_model(item: FinishedTraining, node: Observation, work: Work) -> bool | None:

@@ -10,7 +10,7 @@ from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, Wo
 from ....module_utils._observation.schema import Observation
 from ..._base._host import Host
 from ..._observation import _running_work
-from ..._observation._facts import Observations, has_no_job, has_only_selfplay, is_upstream
+from ..._observation._facts import Observations, has_code, has_no_job, has_only_selfplay
 from .._view import ClusterView
 from ..node import _gpus
 
@@ -72,7 +72,7 @@ def work_of(view: ClusterView) -> Work:
     queue = next(filter(None, (node["work_queues"].get(leader or "") for node in view.observed.values())), None)
     lists = [node["leader_models"][leader] for node in view.observed.values() if leader in node["leader_models"]]
     connected = {
-        name: node for name, node in view.active.items() if view.state["nodes"][name]["connected"] and is_upstream(node)
+        name: node for name, node in view.active.items() if view.state["nodes"][name]["connected"] and has_code(node)
     }
     # RingRift's emergency halt only stops one machine.
     halted = {name for name, node in connected.items() if node["halted"]}

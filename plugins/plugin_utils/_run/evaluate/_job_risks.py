@@ -144,7 +144,7 @@ def _needs_cordon(name: str, survey: Survey, is_busy: bool) -> bool:
     """Return whether a node may claim a job that delays its restart. Without a GPU, only a busy node is likely to."""
     node = survey.observations[name]
     has_gpu = survey.cluster["hosts"][name]["discrete_gpu"] or bool(node["gpus"] and node["gpus"]["found"])
-    return _facts.is_upstream(node) and bool(_facts.orchestrator_processes(node)) and (has_gpu or is_busy)
+    return _facts.has_code(node) and bool(_facts.orchestrator_processes(node)) and (has_gpu or is_busy)
 
 
 def _may_be_urgent(work: NodeWork) -> bool:

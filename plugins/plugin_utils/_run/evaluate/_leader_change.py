@@ -204,7 +204,7 @@ def with_handover(waves: t.Sequence[list[str]], successor: str, former: t.Sequen
 def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observations: Observations) -> Refusal:
     host = cluster["hosts"].get(leader)
     if _providers.is_managed(host):
-        if leader in observations and not _facts.is_upstream(observations[leader]):
+        if leader in observations and not _facts.has_code(observations[leader]):
             return Refusal("RingRift's orchestrator is not installed there. Choose another node.")
         return _for_obstacle(leader, obstacles, "{}. Change that, or choose another node.")
     if host and host["provider"] not in _providers.UNMANAGED:

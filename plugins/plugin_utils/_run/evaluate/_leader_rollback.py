@@ -10,8 +10,8 @@ from ....module_utils._generation.managed_files import SETTINGS
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._node import hosts_digest
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from ....module_utils._starts.environment_files import is_true
-from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from ..._base import _providers
 from ..._base._task_results import ConfigResult
 from ..._diagnosis.node._config_drift import HOSTS_FILE_SUFFIX
@@ -19,7 +19,6 @@ from ..._hosts_file._types import Cluster
 from ..._node_files._desired_state import DesiredNode
 from ..._observation import _facts
 from ..._observation._facts import Observations
-from ..._plan import _raft
 from ..._report._run_types import LeaderPart
 from . import _leader_change, _node_work
 
@@ -157,7 +156,7 @@ def hosts_file_requests(
             "preferred_leader": preferred,
         }
         for name, node in nodes.items()
-        if _facts.is_upstream(node.observation)
+        if _facts.has_code(node.observation)
     }
 
 
@@ -219,7 +218,7 @@ def _enables_raft(preview: ConfigResult, observation: Observation) -> bool:
     if not restores or not observation["orchestrator"]["engines"]["pysyncobj"]:
         return False
     before, after = observation["written"]["environment"], restores["variables"] or {}
-    loses_variable = before.get(_raft.RAFT_VARIABLE) == "false" and after.get(_raft.RAFT_VARIABLE) != "false"
+    loses_variable = before.get(RAFT_VARIABLE) == "false" and after.get(RAFT_VARIABLE) != "false"
     return loses_variable and not _disables_raft_itself(preview, observation)
 
 
@@ -232,7 +231,7 @@ def _disables_raft_itself(preview: ConfigResult, observation: Observation) -> bo
     kept = [item for item in observation["start_mechanisms"] if item["active"] and item["location"] not in rewritten]
     units = {item["name"] for item in kept if item["kind"] == "unit"}
     files = [item for item in kept if item["kind"] in ("drop_in", "environment_file") and item["name"] in units]
-    values = [item["environment"][_raft.RAFT_VARIABLE] for item in files if _raft.RAFT_VARIABLE in item["environment"]]
+    values = [item["environment"][RAFT_VARIABLE] for item in files if RAFT_VARIABLE in item["environment"]]
     return bool(values) and not any(map(is_true, values))
 
 

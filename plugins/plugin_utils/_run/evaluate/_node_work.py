@@ -255,7 +255,7 @@ def with_staged_files(work: NodeWork) -> NodeWork:
 def without_hosts_file(work: NodeWork, node: _desired_state.DesiredNode) -> NodeWork:
     """Return work that leaves a node its hosts file. Gossip would spread an outdated one that was just written."""
     own_file = node.observation["hosts_file"]
-    if "files" not in work or not (own_file["exists"] and _facts.is_upstream(node.observation)):
+    if "files" not in work or not (own_file["exists"] and _facts.has_code(node.observation)):
         return work
     return {**work, "files": [entry for entry in work["files"] if not entry["path"].endswith(HOSTS_FILE_SUFFIX)]}
 

@@ -5,13 +5,12 @@
 
 import typing as t
 
-from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from ..._base import _providers, _text
 from ..._base._task_results import ConfigResult
 from ..._hosts_file import _values
 from ..._hosts_file._types import Cluster
 from ..._observation._facts import Observations
-from ..._plan import _raft
 from ..._report._run_types import RunPlan
 from . import _evaluation, _leader_rollback
 
@@ -26,7 +25,7 @@ def without_second_leaders(
         if lines:
             edits.append(f"On {name}, delete {COORDINATOR_VARIABLE} from {_text.one_line(' and '.join(lines))}.")
         else:
-            setting = f"Environment={_raft.RAFT_VARIABLE}=false"
+            setting = f"Environment={RAFT_VARIABLE}=false"
             edits.append(f"On {name}, uninstall pysyncobj, or give its own unit a drop-in with {setting}.")
         refusals.append(f"{name} still needs the collection: {cause}, which makes a second leader. {edits[-1]}")
     if not refusals:

@@ -253,7 +253,7 @@ def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunP
     paths = {
         name: path
         for name, node in chosen.nodes.items()
-        if _facts.is_upstream(node.observation) and not node.settings["hosts_content"]
+        if _facts.has_code(node.observation) and not node.settings["hosts_content"]
         if (name in survey.scope or survey.inputs.only_moves_leader)
         and (path := node.observation["hosts_file"]["path"])
         and node.observation["hosts_file"]["exists"]

@@ -10,8 +10,8 @@ import typing as t
 
 from ....module_utils._cluster.view import ClusterState
 from ....module_utils._observation import process
+from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
 from ....module_utils._starts import invocation
-from ....module_utils._starts.tokens import VARIABLE
 from ..._base import _text
 from ..._node_files import _paths
 from ..._node_files._desired_state import DesiredNode
@@ -66,7 +66,7 @@ def would_lose_token(
         name: [reason]
         for name, node in nodes.items()
         if not node.settings["cluster_token"]
-        and node.observation["written"]["environment"].get("RINGRIFT_CLUSTER_AUTH_TOKEN_FILE") == _paths.TOKEN
+        and node.observation["written"]["environment"].get(TOKEN_FILE_VARIABLE) == _paths.TOKEN
     }
 
 
@@ -74,5 +74,5 @@ def _desired_token(node: DesiredNode) -> str | None:
     """Return the fingerprint of the token that the operator's settings give a node, or None if they give it none."""
     settings = node.settings
     argument = invocation.parse_options([str(word) for word in settings["extra_args"]])["auth_token"]
-    token = argument or settings["environment"].get(VARIABLE) or settings["cluster_token"]
+    token = argument or settings["environment"].get(TOKEN_VARIABLE) or settings["cluster_token"]
     return process.fingerprint(str(token).strip()) if token else None

@@ -10,7 +10,8 @@ import shlex
 import typing as t
 
 from ....module_utils._node.changes import Change
-from ....module_utils._node.model_files import CANDIDATE, COPY_PREFIX
+from ....module_utils._node.model_files import COPY_PREFIX
+from ....module_utils._ringrift.layout import CANDIDATE, CANDIDATE_PREFIX
 from ..._base import _changes
 from ..._base._task_results import FetchResult, ModelCopy
 from .._state import RunState
@@ -27,7 +28,7 @@ def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
 
 def copy_name(node: str, path: str, modified: float) -> str:
     """Return the file name of a copy. It differs for each training, and RingRift's promotion ignores it."""
-    variant = os.path.basename(path).removeprefix("candidate_").removesuffix(".pth")
+    variant = os.path.basename(path).removeprefix(CANDIDATE_PREFIX).removesuffix(".pth")
     date = datetime.datetime.fromtimestamp(modified, datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
     return f"{COPY_PREFIX}{variant}_{date}_{re.sub(r'[^A-Za-z0-9.-]', '-', node)}.pth"
 

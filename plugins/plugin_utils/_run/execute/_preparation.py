@@ -9,7 +9,7 @@ from ansible.errors import AnsibleActionFail
 
 from ....module_utils._generation.entries import FileEntry
 from ....module_utils._generation.path_states import HOSTS_FILE_SUFFIX
-from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ..._base import _providers
 from ..._node_files._types import LockArguments
 from ..._report._run_types import NodeWork

@@ -8,7 +8,7 @@ import socket
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ....module_utils._cluster import http, parallel
+from ....module_utils._cluster import api, http, parallel
 from ....module_utils._node.address import split_host_port
 from ....module_utils._observation.schema import Observation
 from ..._hosts_file._types import Cluster
@@ -61,7 +61,7 @@ def find(cluster: Cluster, observations: Observations, dropping: t.Container[str
 
 
 def _is_open(name: str, address: str, observations: Observations) -> bool:
-    rejects = http.rejects(address, TIMEOUT_SECONDS)
+    rejects = api.rejects(address, TIMEOUT_SECONDS)
     if rejects is not None:
         return not rejects
     # A controller without a route, as without IPv6, learns nothing about the port. The other nodes' probes decide then.

@@ -30,7 +30,7 @@ def voters_to_query(
     observations = _inputs.observations(observed)
     if sum(name in observations for name in setup["voters"]) >= _failure_detector.MIN_WITNESSES:
         return []
-    if not any(_facts.is_upstream(item) and item["hosts_file"]["sha256"] != digest for item in observations.values()):
+    if not any(_facts.has_code(item) and item["hosts_file"]["sha256"] != digest for item in observations.values()):
         return []
     # The other voters are queried over SSH anyway. If they are down, a second query would wait for another timeout.
     responding = [name for name in setup["voters_outside"] if (view := views.get(name)) and view["answers"]]

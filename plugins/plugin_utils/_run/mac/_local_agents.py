@@ -15,6 +15,7 @@ import typing as t
 from xml.parsers.expat import ExpatError
 
 from ....module_utils._node import command
+from ....module_utils._ringrift.launch import NODE_ID_VARIABLE, UPDATE_VARIABLE
 from ....module_utils._starts import invocation
 from ....module_utils._starts.environment_files import is_true
 from ..._base import _launchd, _regular_file
@@ -24,7 +25,7 @@ FOLDER, ORCHESTRATORS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
 WATCHDOG = "com.ringrift.resilience.plist"
 # The PATH that launchd gives an agent.
 LAUNCHD_PATH = "/usr/bin:/bin:/usr/sbin:/sbin"
-_UPDATE_ASSIGNMENT = re.compile(rf"""\b{invocation.UPDATE_VARIABLE}=["']?(\w+)""")
+_UPDATE_ASSIGNMENT = re.compile(rf"""\b{UPDATE_VARIABLE}=["']?(\w+)""")
 _CDATA_OR_COMMENT = re.compile(rb"(<!\[CDATA\[.*?\]\]>)|<!--.*?-->", re.DOTALL)
 
 
@@ -45,7 +46,7 @@ class Agent(t.NamedTuple):
     @property
     def node(self) -> str | None:
         """The node's name."""
-        return invocation.parse_options(self.words)["node_id"] or self.environment.get("RINGRIFT_NODE_ID")
+        return invocation.parse_options(self.words)["node_id"] or self.environment.get(NODE_ID_VARIABLE)
 
     @property
     def program(self) -> tuple[str, str] | None:
@@ -64,7 +65,7 @@ class Agent(t.NamedTuple):
 
 def self_updates(agent: Agent) -> list[str]:
     """Return where the agent's start makes the orchestrator's checkout follow its remote, as for a node."""
-    name, path = invocation.UPDATE_VARIABLE, agent.service.path
+    name, path = UPDATE_VARIABLE, agent.service.path
     found = [f"{path} sets {name}={agent.environment[name]}"] if is_true(agent.environment.get(name, "")) else []
     lines = {path: [" ".join(agent.words)]}
     for script in (os.path.join(agent.folder, word) for word in agent.words if word.endswith(".sh")):

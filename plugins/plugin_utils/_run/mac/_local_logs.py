@@ -11,7 +11,8 @@ import time
 import typing as t
 
 from ....module_utils._node import command
-from ....module_utils._observation.orchestrator_log import LOG_BYTES, USUAL_LOGS
+from ....module_utils._observation.orchestrator_log import LOG_BYTES
+from ....module_utils._ringrift.layout import USUAL_LOGS
 from ....module_utils._starts import invocation
 from ..._diagnosis._leader_log import UNKNOWN_NODE, LocalLog
 from . import _local_agents

@@ -10,7 +10,7 @@ import re
 import time
 import typing as t
 
-from ....module_utils._cluster import http
+from ....module_utils._cluster import api, http
 from ....module_utils._cluster.view import Json, as_mapping
 from ....module_utils._node import command, secrets
 from ....module_utils._node.address import join_host_port
@@ -107,7 +107,7 @@ def _competes(options: invocation.OrchestratorOptions, host: Host) -> bool:
 
 def _runs_checkout(agent: Agent, port: int, checkout: Checkout, started_at: float) -> bool:
     """Return whether the process reports the checkout's commit. If it reports none, the date of the reflog decides."""
-    described = as_mapping((request(agent, port, "/status") or {}).get("self"))
+    described = as_mapping((request(agent, port, api.status) or {}).get("self"))
     reported = re.fullmatch(r"(?:.*@)?([0-9a-f]{7,64})", str(described.get("version")))
     if reported:
         return checkout.head.startswith(reported[1])
@@ -162,9 +162,9 @@ def address_of(agent: Agent, default_port: int) -> str:
     return join_host_port(next(iter(addresses), command.LOOPBACK), port)
 
 
-def request(agent: Agent, default_port: int, path: str) -> Json | None:
+def request(agent: Agent, default_port: int, route: t.Callable[[str, float], http.HttpResponse]) -> Json | None:
     """Return the response of the agent's orchestrator, or None if it gives none."""
-    body = http.get_json(address_of(agent, default_port), path, REQUEST_TIMEOUT)[1]
+    body = route(address_of(agent, default_port), REQUEST_TIMEOUT)[1]
     return body if body and body.get("node_id") == agent.node else None
 
 

@@ -9,8 +9,8 @@ import shutil
 import typing as t
 
 from ....module_utils._node import files, hosts_digest
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ....module_utils._starts.environment_files import is_true
-from ....module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from ..._base import _regular_file
 from ._local_agents import Agent, load_plist
 

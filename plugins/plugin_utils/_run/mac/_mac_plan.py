@@ -80,7 +80,7 @@ def commit_of_nodes(survey: Survey, run_plan: RunPlan) -> str | None:
 
 
 def _running_commits(survey: Survey) -> list[str | None]:
-    software = (node["orchestrator"] for node in survey.reached.values() if _facts.is_upstream(node))
+    software = (node["orchestrator"] for node in survey.reached.values() if _facts.has_code(node))
     return [item["running_revision"] or item["revision"] for item in software]
 
 

@@ -16,11 +16,12 @@ import sys
 import time
 import typing as t
 
-from ....module_utils._cluster import http
+from ....module_utils._cluster import api, http
 from ....module_utils._cluster.view import Json
 from ....module_utils._node import files
+from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
 from ....module_utils._service.busy import BusyPolicy
-from ....module_utils._starts import invocation, tokens
+from ....module_utils._starts import invocation
 from ..._report._run_types import MacPlan
 from .._types import MacResult
 from . import _local_agents, _local_mac, _local_processes, _mac_code, _mac_files, _mac_plan
@@ -193,7 +194,7 @@ class _Restart:
                 raise OSError("its new process has exited")
             if ready_at is not None and now - ready_at >= stable_for:
                 return
-            health = _local_mac.request(self.agent, self.plan["port"], "/health") if started and not ready_at else None
+            health = _local_mac.request(self.agent, self.plan["port"], api.health) if started and not ready_at else None
             if health and _is_younger(health, time.monotonic() - began):
                 leads = health.get("role") == "leader"
                 if not (checks_role and self.plan["leader"]) or (leads if self._leads() else is_reset and not leads):
@@ -210,11 +211,11 @@ class _Restart:
 
     def _clear_forced_leader(self) -> str | None:
         agent = self.agent
-        path = agent.environment.get(f"{tokens.VARIABLE}_FILE")
-        token = invocation.parse_options(agent.words)["auth_token"] or agent.environment.get(tokens.VARIABLE)
+        path = agent.environment.get(TOKEN_FILE_VARIABLE)
+        token = invocation.parse_options(agent.words)["auth_token"] or agent.environment.get(TOKEN_VARIABLE)
         token = token or http.read_token(path and os.path.join(agent.folder, os.path.expanduser(path)))
         address = _local_mac.address_of(agent, self.plan["port"])
-        return http.post_json(address, "/election/reset", {}, _local_mac.REQUEST_TIMEOUT, token)[2]
+        return api.reset_election(address, _local_mac.REQUEST_TIMEOUT, token)[2]
 
     # --- failures ---
 

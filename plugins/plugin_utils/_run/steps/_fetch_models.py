@@ -9,6 +9,7 @@ import os
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
 
+from ....module_utils._cluster import api
 from ....module_utils._node.changes import with_kinds
 from ....module_utils._node.model_copy import DISK_LIMIT
 from ..._base._module_action import ActionResult, Variables
@@ -85,6 +86,6 @@ class FetchModels(ActionBase):
 def _own_folder(fetch: ModelFetch) -> str:
     """Return the folder of the leader's orchestrator, if that runs on this machine. Raises Elsewhere and OSError."""
     agent = _local_mac.agent_of(fetch["leader"])
-    if _local_mac.request(agent, fetch["port"], "/health") is None:
+    if _local_mac.request(agent, fetch["port"], api.health) is None:
         raise _local_mac.Elsewhere("its orchestrator does not respond on this machine")
     return agent.service_folder

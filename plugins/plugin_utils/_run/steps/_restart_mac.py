@@ -9,6 +9,7 @@ import os
 
 from ansible.errors import AnsibleActionFail
 
+from ....module_utils._cluster import api
 from ....module_utils._node import hosts_digest
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
@@ -57,7 +58,7 @@ class RestartMac(_task_context.RunAction):
 
 def _responds(name: str, port: int) -> bool:
     try:
-        return _local_mac.request(_local_mac.agent_of(name), port, "/health") is not None
+        return _local_mac.request(_local_mac.agent_of(name), port, api.health) is not None
     except OSError, _local_mac.Elsewhere:
         return False
 

@@ -10,6 +10,7 @@ import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import cluster_health
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.follower import FollowResult
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import follow_request
 
@@ -93,7 +94,7 @@ def test_earlier_seconds_only_count_while_the_cluster_stays_healthy(
     rounds = iter([*first_rounds, *map(upstream_round, range(len(first_rounds), 30))])
     options = {**OPTIONS, "leader": leader, "stable_before": 6, "interval": 0.001}
     monkeypatch.setattr(cluster_health.DirectAction, "run_module", lambda *_arguments: {"rounds": [next(rounds)]})
-    monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", lambda *_arguments: {**next(rounds)})
+    monkeypatch.setattr(api, "sample_round", lambda *_arguments: {**next(rounds)})
     action = object.__new__(cluster_health.ActionModule)
     action._play_context = types.SimpleNamespace(remote_addr="a")
     if on_node:
@@ -143,7 +144,7 @@ def test_during_resets_the_wait_ends_with_the_stable_period(monkeypatch, clock, 
         clock.sleep(delay)
         return upstream_round(clock.now, "a" if clock.now > adopted_at else "b")
 
-    monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", sample)
+    monkeypatch.setattr(api, "sample_round", sample)
     health = cluster_health.validate({**OPTIONS, "interval": 4, "leader": "a"})[0]
     follow_request.run({"leader": None, "port": 1, "token_file": "", "health": health}, False)
     assert queries[-1] == ends_at

@@ -12,8 +12,9 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import empty_machine, software
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import SCRIPT, UNFINISHED
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UNFINISHED
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.repository import Repository
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import SCRIPT
 
 
 @pytest.mark.parametrize(

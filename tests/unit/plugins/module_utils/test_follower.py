@@ -9,7 +9,7 @@ import functools
 import types
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import follower, view
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, follower, view
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import tokens
 from ansible_collections.ringrift.p2p.tests.support import web
 
@@ -83,8 +83,8 @@ def test_the_watch_outlasts_a_voter_that_still_leads(monkeypatch, claim, leads_u
         return 200, {"role": "follower", "leader_id": "raft" if has_heartbeat else "new"}, None
 
     monkeypatch.setattr(follower, "time", types.SimpleNamespace(monotonic=lambda: len(slept), sleep=slept.append))
-    monkeypatch.setattr(follower.http, "get_json", health)
-    monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, resets.append(len(slept)), None))
+    monkeypatch.setattr(api.http, "get_json", health)
+    monkeypatch.setattr(api.http, "post_json", lambda *_arguments: (200, resets.append(len(slept)), None))
     follower.follow("own", "new", no_token, 60, candidates={"raft": ["closed", "open"]})
     assert (len(slept), resets[-1]) == (seconds, last_reset)
 
@@ -104,8 +104,8 @@ def test_a_candidate_that_times_out_does_not_hide_a_former_leader(monkeypatch, h
         return None, None, "timed out"
 
     monkeypatch.setattr(follower, "time", types.SimpleNamespace(monotonic=lambda: len(slept), sleep=slept.append))
-    monkeypatch.setattr(follower.http, "get_json", get)
-    monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, resets.append(1), None))
+    monkeypatch.setattr(api.http, "get_json", get)
+    monkeypatch.setattr(api.http, "post_json", lambda *_arguments: (200, resets.append(1), None))
     assert follower.follow("own", "new", no_token, 60, candidates={"raft": ["public", "private"]}) == (["raft"], None)
     assert len(slept) < 60
 
@@ -168,8 +168,8 @@ def test_the_watch_ends_once_the_node_follows_and_the_former_leader_has_stayed_a
         return 200, {"role": "follower", "leader_id": leaders[min(len(slept), len(leaders) - 1)]}, None
 
     monkeypatch.setattr(follower, "time", types.SimpleNamespace(monotonic=lambda: len(slept), sleep=slept.append))
-    monkeypatch.setattr(follower.http, "get_json", health)
-    monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, {}, None))
+    monkeypatch.setattr(api.http, "get_json", health)
+    monkeypatch.setattr(api.http, "post_json", lambda *_arguments: (200, {}, None))
     assert (follower.follow("127.0.0.1:1", "new", no_token, 60).reason, len(slept)) == (None, seconds)
 
 

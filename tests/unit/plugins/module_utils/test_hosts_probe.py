@@ -102,7 +102,7 @@ def test_a_candidate_that_misses_once_is_not_dead() -> None:
 
 
 @pytest.mark.parametrize(
-    ("is_upstream", "response", "requested"),
+    ("has_cheap_route", "response", "requested"),
     [
         (True, {"node_id": "a", "timestamp": 1000.0}, ["/status/parallelism"]),
         (True, {"node_id": "a"}, ["/status/parallelism", "/health"]),
@@ -111,7 +111,7 @@ def test_a_candidate_that_misses_once_is_not_dead() -> None:
         (False, 404, ["/health"]),
     ],
 )
-def test_a_candidate_only_gets_the_costly_request_if_it_has_no_other_route(is_upstream, response, requested):
+def test_a_candidate_only_gets_the_costly_request_if_it_has_no_other_route(has_cheap_route, response, requested):
     paths = []
 
     def orchestrator(path, _headers):
@@ -119,7 +119,7 @@ def test_a_candidate_only_gets_the_costly_request_if_it_has_no_other_route(is_up
         return {"node_id": "a", "timestamp": 1000.0} if path == "/health" else response
 
     with answering(orchestrator) as address:
-        entries, offsets = probe.probe_candidates([address], timeout=30, is_upstream=is_upstream)
+        entries, offsets = probe.probe_candidates([address], timeout=30, has_cheap_route=has_cheap_route)
     assert paths == requested and entries[address]["health"] and entries[address]["node_id"] == "a"
     assert offsets[address] == pytest.approx(time.time() - 1000.0, abs=30)
 
@@ -127,7 +127,7 @@ def test_a_candidate_only_gets_the_costly_request_if_it_has_no_other_route(is_up
 def test_an_overlay_address_is_not_tried_again_from_outside_the_overlay(monkeypatch: pytest.MonkeyPatch) -> None:
     tried: list[str] = []
 
-    def dead(place: str, timeout: float, is_upstream: bool) -> tuple[dict[str, t.Any], float | None]:
+    def dead(place: str, timeout: float, has_cheap_route: bool) -> tuple[dict[str, t.Any], float | None]:
         tried.append(place)
         return {
             "tcp": False,

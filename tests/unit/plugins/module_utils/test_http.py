@@ -14,6 +14,7 @@ import threading
 import time
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http as _http
 from ansible_collections.ringrift.p2p.tests.support import web
 
@@ -59,9 +60,9 @@ def test_a_sample_has_the_kind_of_its_error():
     with socket.create_server(("127.0.0.1", 0)) as blocked, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         silent, refusing = (f"127.0.0.1:{sock.getsockname()[1]}" for sock in (blocked, closed))
-        assert _http.sample_node([silent], 0.2)["error_kind"] == "timed_out"
-        assert _http.sample_node([refusing], 5)["error_kind"] == "port_closed"
-        assert _http.sample_node([silent, refusing], 0.2)["error_kind"] == "timed_out"
+        assert api.sample_node([silent], 0.2)["error_kind"] == "timed_out"
+        assert api.sample_node([refusing], 5)["error_kind"] == "port_closed"
+        assert api.sample_node([silent, refusing], 0.2)["error_kind"] == "timed_out"
 
 
 def test_the_token_is_only_sent_to_this_machine(server):
@@ -151,7 +152,7 @@ def test_tcp_tells_an_open_port(server):
 
 def test_addresses_of_a_node_are_tried_in_order(server):
     server.paths["/status"] = (200, {"node_id": "a"})
-    sample = _http.sample_node(["127.0.0.1:1", server.address], 60)
+    sample = api.sample_node(["127.0.0.1:1", server.address], 60)
     assert sample["status"] == {"node_id": "a"} and sample["error"] is None
 
 
@@ -164,14 +165,14 @@ def test_a_cached_status_without_a_leader_is_completed_from_health(server, monke
     monkeypatch.setattr(_http, "_LEADER_QUERY_TIMEOUT", 60)
     server.paths["/status"] = (200, {"role": "follower", **status})
     server.paths["/health"] = (code, {"leader_id": "mac"})
-    sample = _http.reduce_sample(_http.sample_node([server.address], 60))
+    sample = api.reduce_sample(api.sample_node([server.address], 60))
     assert (sample["answers"], sample["leader_id"], len(server.asked)) == (True, leader, requests)
 
 
 def test_health_is_asked_where_status_is_refused(server):
     server.paths["/status"] = (401, {})
     server.paths["/health"] = (200, {"node_id": "a"})
-    sample = _http.sample_node([server.address], 60)
+    sample = api.sample_node([server.address], 60)
     assert sample["status"] is None and sample["health"] == {"node_id": "a"} and "401" in sample["error"]
 
 
@@ -179,7 +180,7 @@ def test_all_nodes_of_a_round_are_asked_at_once(server):
     # Nobody gets an answer before the last one has asked.
     everybody = threading.Barrier(6, timeout=60)
     server.paths["/status"] = (200, lambda stream: (everybody.wait(), stream.write(b"{}")))
-    made = _http.sample_round({**{name: [server.address] for name in "abcdef"}, "gone": []}, 60)
+    made = api.sample_round({**{name: [server.address] for name in "abcdef"}, "gone": []}, 60)
     assert all(made["nodes"][name]["status"] == {} for name in "abcdef")
     assert (
         sorted(made["nodes"]) == ["a", "b", "c", "d", "e", "f", "gone"]

@@ -10,9 +10,11 @@ import socket
 import threading
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import leader_ports, probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import PROXY_VARIABLE
 
 
 @pytest.fixture
@@ -66,7 +68,7 @@ def test_one_open_address_is_enough(node, closed, listening):
 
 def test_an_address_that_only_the_orchestrator_knows_is_tried_too(node, closed, listening, monkeypatch):
     peer = {"host": "127.0.0.1", "port": int(listening.split(":")[1])}
-    monkeypatch.setattr(leader_ports.http, "get_json", lambda *_arguments: (200, {"peers": {"mac": peer}}, None))
+    monkeypatch.setattr(api.http, "get_json", lambda *_arguments: (200, {"peers": {"mac": peer}}, None))
     # With a loopback address, the node would dial itself.
     assert errors(node, closed)
     monkeypatch.setattr(leader_ports.address, "kind", lambda _host: "private")
@@ -79,9 +81,9 @@ def test_an_address_that_only_the_orchestrator_knows_is_tried_too(node, closed, 
 def test_the_orchestrator_s_proxy_is_used(node, closed, tmp_path, source):
     with proxy(b"\x05\x00", b"\x05\x00") as (address, requests):
         if source == "environment":
-            node.environment = {leader_ports.PROXY_VARIABLE: f"socks5://{address}"}
+            node.environment = {PROXY_VARIABLE: f"socks5://{address}"}
         else:
-            (tmp_path / source).write_text(f"{leader_ports.PROXY_VARIABLE}=socks5://{address}\n")
+            (tmp_path / source).write_text(f"{PROXY_VARIABLE}=socks5://{address}\n")
         assert errors(node, closed) == []
     assert requests[1] == b"\x05\x01\x00\x01\x7f\x00\x00\x01" + int(closed.split(":")[1]).to_bytes(2, "big")
 
@@ -97,7 +99,7 @@ def test_the_orchestrator_s_proxy_is_used(node, closed, tmp_path, source):
 )
 def test_the_proxy_s_reply_decides(node, closed, replies, error):
     with proxy(*replies) as (address, _requests):
-        node.environment = {leader_ports.PROXY_VARIABLE: f"socks5://me:hunter2@{address}"}
+        node.environment = {PROXY_VARIABLE: f"socks5://me:hunter2@{address}"}
         text = " ".join(errors(node, closed))
     assert bool(text) == bool(error)
     assert error in text
@@ -105,7 +107,7 @@ def test_the_proxy_s_reply_decides(node, closed, replies, error):
 
 
 def test_another_kind_of_proxy_gives_no_result(node, closed):
-    node.environment = {leader_ports.PROXY_VARIABLE: f"http://{closed}"}
+    node.environment = {PROXY_VARIABLE: f"http://{closed}"}
     assert leader_ports.probe(node, {"mac": [closed]}) == {}
 
 

@@ -12,7 +12,7 @@ import time
 import types
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, stall_watch, view
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, probe, stall_watch, view
 from ansible_collections.ringrift.p2p.tests.support import web
 from ansible_collections.ringrift.p2p.tests.support.other_node import sample_other_node
 
@@ -94,7 +94,7 @@ def test_waiting_for_a_free_core_is_not_a_stall(monkeypatch, tmp_path, waits, is
         return 4.0
 
     write_waits({})
-    monkeypatch.setattr(stall_watch.http, "loop_delay", lambda *_: write_waits(waits))
+    monkeypatch.setattr(api, "loop_delay", lambda *_: write_waits(waits))
     watch = stall_watch.StallWatch("a:1", process_folder=str(tmp_path / "7"))
     watch.measure(5.0)
     assert [round(seconds) for seconds in watch.seconds] == [4] * is_stall
@@ -103,7 +103,7 @@ def test_waiting_for_a_free_core_is_not_a_stall(monkeypatch, tmp_path, waits, is
 def test_a_stall_counts_in_full_if_the_earlier_waits_could_not_be_read(monkeypatch):
     readings = iter([{}, {"7": 100.0}])
     monkeypatch.setattr(stall_watch, "cpu_waits", lambda _folder: next(readings))
-    monkeypatch.setattr(stall_watch.http, "loop_delay", lambda *_: 4.0)
+    monkeypatch.setattr(api, "loop_delay", lambda *_: 4.0)
     watch = stall_watch.StallWatch("a:1", process_folder="/proc/7")
     watch.measure(5.0)
     assert [round(seconds) for seconds in watch.seconds] == [4]
@@ -136,9 +136,9 @@ def test_a_node_that_accepts_no_connection_does_not_prolong_the_check(monkeypatc
         return {"time": sum(delays), "error": "timed out"}
 
     monkeypatch.setattr(probe, "time", types.SimpleNamespace(monotonic=lambda: sum(delays), sleep=delays.append))
-    monkeypatch.setattr(probe.http, "sample_node", time_out)
-    monkeypatch.setattr(probe.http, "get_json", lambda *_arguments: (None, None, "timed out"))
-    monkeypatch.setattr(probe.http, "try_connect", lambda *_arguments: probe.http.ConnectResult(accepts))
+    monkeypatch.setattr(api, "sample_node", time_out)
+    monkeypatch.setattr(api.http, "get_json", lambda *_arguments: (None, None, "timed out"))
+    monkeypatch.setattr(api.http, "try_connect", lambda *_arguments: probe.http.ConnectResult(accepts))
     report = sample_other_node(["127.0.0.1:1"], probe.ObserverWatch("mac", ["a", "mac"], 180.0, **options))
     assert (report is not None, sum(delays)) == (accepts, seconds)
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner, process
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import TOKEN_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import tokens
 from ansible_collections.ringrift.p2p.tests.support import stand_in_lab
 
@@ -31,9 +32,9 @@ def test_a_leftover_token_file_that_the_process_ignores_does_not_count(lab, tmp_
 @pytest.mark.parametrize("source", ["variable", "file", "dotenv"])
 def test_the_token_that_the_process_accepts_is_found(lab, tmp_path, source):
     (tmp_path / "token").write_text(f"{TOKEN}\n")
-    variables = {"variable": {tokens.VARIABLE: TOKEN}, "file": {f"{tokens.VARIABLE}_FILE": str(tmp_path / "token")}}
+    variables = {"variable": {TOKEN_VARIABLE: TOKEN}, "file": {f"{TOKEN_VARIABLE}_FILE": str(tmp_path / "token")}}
     if source == "dotenv":
-        (lab.root("a") / ".env.local").write_text(f"{tokens.VARIABLE}={TOKEN}\n")
+        (lab.root("a") / ".env.local").write_text(f"{TOKEN_VARIABLE}={TOKEN}\n")
     lab.start("a", **variables.get(source, {}))
     assert observe(lab)["token"] == {"configured": True, "fingerprint": process.fingerprint(TOKEN)}
     assert tokens.of_running_orchestrator(lab.ports["a"]) == TOKEN
@@ -42,13 +43,13 @@ def test_the_token_that_the_process_accepts_is_found(lab, tmp_path, source):
 @pytest.mark.parametrize("at_start", [TOKEN, ""])
 def test_a_token_file_that_has_changed_since_the_start_does_not_count(lab, tmp_path, at_start):
     (tmp_path / "token").write_text(at_start)
-    lab.start("a", **{f"{tokens.VARIABLE}_FILE": str(tmp_path / "token")})
+    lab.start("a", **{f"{TOKEN_VARIABLE}_FILE": str(tmp_path / "token")})
     (tmp_path / "token").write_text("written later")
     assert observe(lab)["token"] == {"configured": bool(at_start), "fingerprint": None}
 
 
 def test_another_node_is_probed_without_a_token(lab):
     lab.start("a")
-    lab.start("b", **{tokens.VARIABLE: TOKEN})
+    lab.start("b", **{TOKEN_VARIABLE: TOKEN})
     seen = observe(lab, others={"b": [f"127.0.0.1:{lab.ports['b']}"], "c": ["127.0.0.1:1"]})
     assert seen["requires_token"] == {"a": False, "b": True}

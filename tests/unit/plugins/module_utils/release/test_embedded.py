@@ -9,12 +9,13 @@ import json
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import embedded, layout
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import SCRIPT
 
 
 @pytest.fixture
 def folder(tmp_path):
     for name, text in {
-        layout.SCRIPT: f"{layout.EMBEDDED_MARKER}\n",
+        SCRIPT: f"{layout.EMBEDDED_MARKER}\n",
         "releases/1/RELEASE.json": json.dumps({"release": "1", "kind": "embedded"}),
         "releases/1/lib/a.py": "",
         "data/games.db": "",
@@ -27,7 +28,7 @@ def folder(tmp_path):
 def test_it_is_found_by_the_removed_link_and_its_script(folder):
     assert embedded.folder_among(["/etc/ringrift/start", f"{folder}/current"]) == str(folder)
     assert embedded.folder_among([f"{folder}/config"]) is None
-    (folder / layout.SCRIPT).write_text("# RingRift\n")
+    (folder / SCRIPT).write_text("# RingRift\n")
     assert embedded.folder_among([f"{folder}/current"]) is None
 
 

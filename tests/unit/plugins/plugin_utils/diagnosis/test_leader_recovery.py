@@ -8,7 +8,8 @@ from __future__ import annotations
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import START_MESSAGE, LocalLog
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.log import PROCESS_START
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _resolution
 from ansible_collections.ringrift.p2p.tests.support.working_cluster import MAC, WorkingCluster
 
@@ -26,7 +27,7 @@ from ansible_collections.ringrift.p2p.tests.support.working_cluster import MAC, 
 def test_a_process_ends_the_loop_once_it_has_outlived_the_others(lifetimes, uptime, has_recovered):
     cluster = WorkingCluster()
     starts = [cluster.now - uptime - sum(lifetimes[number:]) for number in range(len(lifetimes) + 1)]
-    lines = [f"{time.strftime('%F %T', time.localtime(start))} - p2p - INFO - {START_MESSAGE}" for start in starts]
+    lines = [f"{time.strftime('%F %T', time.localtime(start))} - p2p - INFO - {PROCESS_START}" for start in starts]
     cluster.said[MAC]["uptime_seconds"] = uptime
     cluster.check(local_logs={MAC: LocalLog(cluster.now, {"/p2p.log": lines}, None, True)})
     causes = [finding["cause_name"] for finding in cluster.report["after"]["findings"]]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import plistlib
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files._original_command import HEALER_SWITCHES
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import HEALER_SWITCHES
 from ansible_collections.ringrift.p2p.tests.support.leader_logs import MAC, Mac
 
 COMMAND = f"python p2p_orchestrator.py --node-id {MAC}"

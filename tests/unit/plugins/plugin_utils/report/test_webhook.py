@@ -11,6 +11,7 @@ import ssl
 import subprocess
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import WEBHOOK_VARIABLES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _notify, _webhook
 from ansible_collections.ringrift.p2p.tests.support import chat
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
@@ -22,7 +23,7 @@ SLACK = "https://hooks.slack.com/services/T00/B00/SECRET="
 def home(tmp_path, monkeypatch):
     """Set up an operator without a webhook URL and without proxies."""
     monkeypatch.setenv("HOME", str(tmp_path))
-    for name in (*_webhook.URL_VARIABLES, "http_proxy", "HTTP_PROXY", "no_proxy", "NO_PROXY"):
+    for name in (*WEBHOOK_VARIABLES, "http_proxy", "HTTP_PROXY", "no_proxy", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
     return tmp_path
 

@@ -13,13 +13,10 @@ import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import HEALER_SWITCHES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
-    _desired_state,
-    _original_command,
-    _role_options,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _rare_heartbeats
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
@@ -508,7 +505,7 @@ def test_a_voter_that_only_names_no_leader_is_not_watched_like_an_election(clust
 
 def test_the_report_shows_how_to_switch_the_macs_healers_off(cluster):
     page = html.unescape(_page.as_html(report_of(cluster.judge())))
-    assert " and ".join(_original_command.HEALER_SWITCHES) in page
+    assert " and ".join(HEALER_SWITCHES) in page
     assert _mac_commands.restart(MAC) in page
 
 

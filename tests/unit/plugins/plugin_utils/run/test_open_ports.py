@@ -10,7 +10,7 @@ import socket
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, http
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports
 from ansible_collections.ringrift.p2p.tests.support.clusters import diagnose
@@ -34,7 +34,7 @@ def test_a_port_is_open_if_the_controller_gets_through(
     monkeypatch, requires_token, firewall, rejects, is_probed, is_open
 ):
     probed = []
-    monkeypatch.setattr(http, "rejects", lambda address, _timeout: probed.append(address) or rejects)
+    monkeypatch.setattr(api, "rejects", lambda address, _timeout: probed.append(address) or rejects)
     observations = {
         name: {"requires_token": {name: requires_token}, "firewall": firewall, "candidates": {}}
         for name in ("public", "tailscale")
@@ -48,7 +48,7 @@ def test_a_port_is_open_if_the_controller_gets_through(
 @pytest.mark.parametrize("lacks_route", [False, True])
 @pytest.mark.parametrize("is_reached", [False, True])
 def test_the_nodes_probes_only_count_if_the_controller_has_no_route(monkeypatch, lacks_route, is_reached):
-    monkeypatch.setattr(http, "rejects", lambda _address, _timeout: None)
+    monkeypatch.setattr(api, "rejects", lambda _address, _timeout: None)
     monkeypatch.setattr(_open_ports, "_lacks_route", lambda _address: lacks_route)
     observations = {
         "public": {"requires_token": {"public": False}, "firewall": None, "candidates": {ADDRESS: {"health": True}}},
@@ -86,7 +86,7 @@ def test_the_timeout_passes_during_the_observation_and_not_again(monkeypatch, dr
     observed_at = time.monotonic()
     assert drops(unguarded())
     assert time.monotonic() - observed_at < _open_ports.TIMEOUT_SECONDS
-    monkeypatch.setattr(http, "rejects", lambda *_arguments: pytest.fail("the port was probed again"))
+    monkeypatch.setattr(api, "rejects", lambda *_arguments: pytest.fail("the port was probed again"))
     assert _open_ports.find(_parser.parse(HOSTS, "hosts.yaml"), {"public": unguarded()}, {"public"}) == {}
 
 

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SETTINGS_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _soak
@@ -51,7 +51,7 @@ def test_a_new_setting_is_a_change_and_busy_workers_try_it_before_any_voter(sett
 def test_a_removed_setting_is_a_change():
     observed = healthy.cluster(TEXT)
     running = observed[WORKER]["observation"]["running"]
-    running.update(generation="another", environment={_operator_settings.VARIABLE: "of other settings"})
+    running.update(generation="another", environment={SETTINGS_VARIABLE: "of other settings"})
     assert changes(plan(observed)) == {("settings",)}
 
 

@@ -1,0 +1,65 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The variables and switches with which RingRift's orchestrator is started."""
+
+from __future__ import annotations
+
+# A process gets these variables from the collection. RingRift does not read them.
+GENERATION_VARIABLE = "RINGRIFT_P2P_GENERATION"
+SETTINGS_VARIABLE = "RINGRIFT_P2P_SETTINGS"
+TRIAL_RESULT_VARIABLE = "RINGRIFT_P2P_TRIAL_RESULT"
+# The embedded orchestrator of releases before 2.0.0 read this one.
+ELECTION_PASSWORD_VARIABLE = "RINGRIFT_P2P_ELECTION_PASSWORD_FILE"
+
+# RingRift's own variables begin with these.
+VARIABLE_PREFIXES = ("RINGRIFT_", "P2P_")
+NODE_ID_VARIABLE = "RINGRIFT_NODE_ID"
+COORDINATOR_VARIABLE = "RINGRIFT_IS_COORDINATOR"
+# It overrides the voters of the hosts file.
+VOTERS_VARIABLE = "RINGRIFT_P2P_VOTERS"
+STATE_DIR_VARIABLE = "RINGRIFT_P2P_STATE_DIR"
+# It makes the orchestrator update its own checkout.
+UPDATE_VARIABLE = "RINGRIFT_P2P_AUTO_UPDATE"
+CONSENSUS_VARIABLE = "RINGRIFT_CONSENSUS_MODE"
+RAFT_VARIABLE = "RINGRIFT_RAFT_ENABLED"
+MEMBERSHIP_VARIABLE = "RINGRIFT_MEMBERSHIP_MODE"
+SWIM_VARIABLE = "RINGRIFT_SWIM_ENABLED"
+ADVERTISE_HOST_VARIABLE = "RINGRIFT_P2P_ADVERTISE_HOST"
+PREFER_PUBLIC_VARIABLE = "RINGRIFT_PREFER_PUBLIC_IP"
+PROXY_VARIABLE = "RINGRIFT_SOCKS_PROXY"
+CLAIM_AGE_VARIABLE = "RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS"
+# These switch off the loops with which a leader restarts other nodes over SSH.
+HEALER_SWITCHES = ("RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED", "RINGRIFT_CLUSTER_HEALING_ENABLED")
+# These limit how often RingRift's master loop restarts orchestrators.
+MAX_FAILURES_VARIABLE = "RINGRIFT_P2P_MAX_FAILURES"
+ISOLATION_VARIABLE = "RINGRIFT_P2P_ISOLATION_ENABLED"
+RECOVERY_INTERVAL_VARIABLE = "RINGRIFT_CLUSTER_P2P_RECOVERY_INTERVAL"
+
+# The orchestrator takes its token from `--auth-token`, or else from the first of these.
+TOKEN_VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN"
+TOKEN_FILE_VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE"
+
+# The orchestrator looks for its seeds in these variables.
+SEED_LISTS = (
+    "RINGRIFT_P2P_BOOTSTRAP_SEEDS",
+    "RINGRIFT_P2P_SEEDS",
+    "RINGRIFT_P2P_PEERS",
+    "P2P_SEEDS",
+    "P2P_PEERS",
+    "PEER_LIST",
+)
+# Scripts and units on the nodes pass seeds in these variables.
+SEED_VARIABLES = (*SEED_LISTS, "COORDINATOR_URL")
+# RingRift's scripts look for the URL of their chat in these variables, in this order.
+WEBHOOK_VARIABLES = ("RINGRIFT_SLACK_WEBHOOK", "SLACK_WEBHOOK_URL")
+
+# The values of these variables are no secrets.
+PUBLIC_VARIABLES = (
+    *SEED_VARIABLES,
+    *(GENERATION_VARIABLE, NODE_ID_VARIABLE, COORDINATOR_VARIABLE, VOTERS_VARIABLE, STATE_DIR_VARIABLE),
+    *(UPDATE_VARIABLE, CONSENSUS_VARIABLE, RAFT_VARIABLE, MEMBERSHIP_VARIABLE, SWIM_VARIABLE, PREFER_PUBLIC_VARIABLE),
+    HEALER_SWITCHES[0],
+    *"NODE_ID RINGRIFT_ENV RINGRIFT_HOME RINGRIFT_HOST RINGRIFT_LOG_LEVEL RINGRIFT_P2P_PORT RINGRIFT_PATH".split(),
+    "RINGRIFT_SWIM_TRANSPORT",
+)

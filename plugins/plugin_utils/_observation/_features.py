@@ -1,0 +1,40 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a node's version of RingRift does. One observed fact decides all of these, and rules ask for them by name."""
+
+import typing as t
+
+from ...module_utils._observation.schema import Observation
+from . import _facts
+
+
+class Features(t.NamedTuple):
+    """The behaviour in which the two supported versions of RingRift differ."""
+
+    # It also sends its token to no public address, so that public seeds and relays can't work.
+    listens_on_tailscale_only: bool
+    # It does not start without a token, and reads RingRift's own token file.
+    requires_token: bool
+    # It starts no self-play and no training unless a switch is on.
+    has_work_switches: bool
+    # The leader only gives work to nodes with its own version text.
+    requires_same_version: bool
+    # A worker stops waiting for a training after five minutes.
+    abandons_long_trainings: bool
+    kills_jobs_at_start: bool
+    overwrites_models: bool
+
+
+TODAY = Features(True, True, True, True, False, False, False)
+EARLIER = Features(*(not value for value in TODAY))
+
+
+def of(observation: Observation) -> Features:
+    """Return the features of the code that a node has. A node without code has the earlier ones."""
+    return TODAY if observation["orchestrator"]["has_access_policy"] else EARLIER
+
+
+def of_cluster(observations: _facts.Observations) -> Features:
+    """Return the features that a plan for all nodes must suit. Those of today's version suit a mixed cluster."""
+    return TODAY if TODAY in map(of, observations.values()) else EARLIER
