@@ -11,7 +11,7 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _regular_file
-from ..plugin_utils._base._command import NO_COMMAND, required_step
+from ..plugin_utils._base._command import required_step
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._diagnosis import _activity
@@ -104,7 +104,7 @@ class ActionModule(_task_context.RunAction):
                 run_plan["is_invalid"] = True
             if isinstance(exc, _inputs.RunError) and exc.advice:
                 # The same command would be refused again.
-                run_plan["required_step"] = required_step(exc.advice, NO_COMMAND)
+                run_plan["required_step"] = required_step(exc.advice)
             if state.only_restarts_macs:
                 run_plan["selected"] = []
             return {**run_plan, **_stages(state, run_plan, []), "failed": True, "msg": str(exc)}

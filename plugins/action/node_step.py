@@ -31,7 +31,6 @@ for _action in (
 class ActionModule(StepAction):
     """Most steps run several modules on the node, one after the other."""
 
-    OPTIONS = {"files": {"type": "list", "elements": "str"}}
     STEPS = {
         "make_ready": _prepare.MakeReady,
         "write": _prepare.WriteGeneration,

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: run_hosts
-short_description: "Step of the playbooks: get the hosts that a run checks"
+short_description: "Private: get the hosts that a run checks"
 version_added: 1.7.0
 description:
-  - This is a step of the collection's playbooks. It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Records which hosts C(--limit) selects, because a Mac is not in the group C(p2p).
   - If the limit of C(restart), C(update) or C(setup) selects a Mac and no managed node, the run still has to check
     the nodes. They then join the plays, and the run changes none of them.

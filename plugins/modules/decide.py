@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: decide
-short_description: "Step of the playbooks: decide how a run continues"
+short_description: "Private: decide how a run continues"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Decides what the run does next, from the results that its tasks have registered so far.
   - Runs on the controller, once for all hosts.
 author:

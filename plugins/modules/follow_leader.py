@@ -7,14 +7,14 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: follow_leader
-short_description: Make a follower forget a former leader
+short_description: "Private: make a follower forget a former leader"
 version_added: 1.4.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - A follower of RingRift's orchestrator keeps reporting its former leader until that leader's lease expires, which
     takes more than five minutes. In the meantime, it passes the former leader on to other nodes.
   - This module clears the former leader with C(POST /election/reset) on the node itself, and repeats that until the
     node follows O(leader). It does not restart the orchestrator, and never resets a node that acts as leader.
-  - This is a step of the playbooks. Its options may change in any release.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:

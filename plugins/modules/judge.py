@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: judge
-short_description: "Step of the playbooks: diagnose the cluster and plan the work"
+short_description: "Private: diagnose the cluster and plan the work"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Compares the hosts file, the variables of each host and the observations of all nodes. Returns what is wrong, which
     nodes the run works on, what it does there, and in which order.
   - If C(p2p_plan) is set and the run would do more than that plan, it does nothing, and RV(moved) gives the reason.

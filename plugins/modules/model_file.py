@@ -7,10 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: model_file
-short_description: "Step of the playbooks: read a model, or write its copy"
+short_description: "Private: read a model, or write its copy"
 version_added: 2.0.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Does one step of copying a model from or to a node.
 author:
   - RingRift P2P contributors (@ringrift)

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_config
-short_description: Write a node's configuration as one generation
+short_description: "Private: write a node's configuration as one generation"
 version_added: 1.0.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Writes a set of files as one I(generation). Either all of them are written or none. The old files are kept, so that
     the generation can be rolled back.
   - Each file is written beside its place, synced to disk and renamed. If a run is killed, the next one undoes its

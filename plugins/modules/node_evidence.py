@@ -7,11 +7,12 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_evidence
-short_description: Save an unhealthy node's logs and state before its repair
+short_description: "Private: save an unhealthy node's logs and state before its repair"
 version_added: 1.1.0
 author:
   - RingRift P2P contributors (@ringrift)
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Collects what a restart would destroy. This is the end of the logs and of the journal, the orchestrator's
     responses to C(/status) and C(/health), its processes, the content of the lock files, the state of the service,
     and OOM kills.

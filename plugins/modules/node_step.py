@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_step
-short_description: "Step of the playbooks: work on a node"
+short_description: "Private: work on a node"
 version_added: 2.0.0
 description:
-  - This is a step of the collection's roles. It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Carries out a part of the work that M(ringrift.p2p.judge) has planned for the node, with the modules that run
     there. With C(-v), prints each call.
 author:
@@ -36,10 +36,6 @@ options:
     type: str
     choices: [make_ready, write, record_locks, restart, confirm, revert, await_jobs, download_models, upload_models]
     required: true
-  files:
-    description: For V(write), the paths that tasks have added to the generation. It is refused if one is missing.
-    type: list
-    elements: str
 """
 
 EXAMPLES = r"""

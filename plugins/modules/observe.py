@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: observe
-short_description: "Step of the playbooks: observe a node"
+short_description: "Private: observe a node"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Calls M(ringrift.p2p.node_info) on the node with the options that the run has chosen for that node. Hosts
     that don't belong to the run are skipped.
 author:

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_alive
-short_description: "Step of the playbooks: check that an orchestrator process still runs"
+short_description: "Private: check that an orchestrator process still runs"
 version_added: 1.5.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Reports whether the process that M(ringrift.p2p.orchestrator_service) has started still runs, and responds.
 author:
   - RingRift P2P contributors (@ringrift)

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_busy
-short_description: "Step of the playbooks: report the jobs that delay a restart"
+short_description: "Private: report the jobs that delay a restart"
 version_added: 1.7.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Runs the job check of M(ringrift.p2p.orchestrator_service), and does not wait.
 author:
   - RingRift P2P contributors (@ringrift)

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_checkout
-short_description: Fetch a revision into a node's git checkout
+short_description: "Private: fetch a revision into a node's git checkout"
 version_added: 1.1.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Fetches a commit from the remote of the checkout, as the owner of the checkout and with the owner's git
     configuration and credentials.
   - Checks that the node's interpreter has the packages that the commit adds to O(requirements), and that those whose

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_cordon
-short_description: "Step of the playbooks: keep a worker from claiming new work"
+short_description: "Private: keep a worker from claiming new work"
 version_added: 2.0.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Starts or ends a sleeping process that RingRift takes for a training. Running jobs are not affected.
   - The process ends by itself after 15 minutes. Each call with V(present) renews it.
 author:

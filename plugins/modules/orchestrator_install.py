@@ -7,10 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_install
-short_description: "Step of the roles: prepare and check the installation of RingRift on an empty machine"
+short_description: "Private: prepare and check the installation of RingRift on an empty machine"
 version_added: 2.0.0
 description:
-  - This is a step of the role P(ringrift.p2p.orchestrator#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - It runs before, between and after M(ansible.builtin.git) and M(ansible.builtin.pip), as the orchestrator's user.
 author:
   - RingRift P2P contributors (@ringrift)

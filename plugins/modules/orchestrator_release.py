@@ -7,9 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_release
-short_description: Install a release of the orchestrator on a node
+short_description: "Private: install a release of the orchestrator on a node"
 version_added: 1.0.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Copies an archive from the controller to the node, checks its digest and unpacks it into C(releases/), beside the
     existing releases. Running processes are not affected.
   - Points the link C(current) to the release if O(switch=true). Usually M(ringrift.p2p.node_config) does that, as part

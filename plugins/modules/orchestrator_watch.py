@@ -7,10 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_watch
-short_description: "Step of the playbooks: watch a running orchestrator, and take over when it hangs or exits"
+short_description: "Private: watch a running orchestrator, and take over when it hangs or exits"
 version_added: 1.4.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Starts the service, whose keeper watches an orchestrator that it has not started. If the node's own service runs
     the orchestrator, starts a watcher beside it instead. The node's files must be in place.
   - The watcher exits once the keeper runs the orchestrator, or when the files are rolled back.

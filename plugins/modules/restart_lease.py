@@ -7,9 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: restart_lease
-short_description: Make sure that only one run restarts nodes at a time
+short_description: "Private: make sure that only one run restarts nodes at a time"
 version_added: 1.0.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Acquires or releases a lease, which is a small file on a node or on the controller. It names the run that may
     restart the cluster's orchestrators.
   - If a run holds the leases of a majority of the voters, no other run can do so.

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: rival_managers
-short_description: Pause or disable other programs that restart or kill the orchestrator
+short_description: "Private: pause or disable other programs that restart or kill the orchestrator"
 version_added: 1.0.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Two managers on one node compete for the orchestrator's locks. This module finds the others, called I(rivals), and
     disables them. It can restore them later.
   - A cron job becomes a marked comment, and a command in a script is replaced by one that does nothing. A unit is

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: run_pause
-short_description: Set or remove the pause that keeps runs from changing nodes
+short_description: "Private: set or remove the pause that keeps runs from changing nodes"
 version_added: 1.1.0
 description:
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Writes or removes a small file on a voter. It records who has paused the runs, why and since when. If a run finds
     this file on any voter, it changes nothing.
   - The playbook C(ringrift.p2p.pause) writes it on all nodes that it reaches, and needs a quorum of the voters. Each

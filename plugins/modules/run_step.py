@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: run_step
-short_description: "Step of the playbooks: work on the controller"
+short_description: "Private: work on the controller"
 version_added: 2.0.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Private to the collection's playbooks and roles. It may change in any release.
   - Runs on the controller, once for all hosts.
 author:
   - RingRift P2P contributors (@ringrift)

@@ -3,10 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A command that the operator is advised to run, with its effect."""
 
-import json
 import typing as t
 
-from ._request import Request
+from ._request import Request, StoredRequest
 
 # - `reads` changes nothing but the reports. A playbook with --check only reads, too.
 # - `reads_elsewhere` is the same, but runs on the machine that its advice names instead of the controller.
@@ -34,6 +33,11 @@ class Command(str):
     def changes_something(self) -> bool:
         """Whether it may change a node or the controller, apart from the reports."""
         return self.effect in ("has_preview", "changes")
+
+    @property
+    def uses_inventory(self) -> bool:
+        """Whether its program is one of Ansible's, which need the options that locate the cluster."""
+        return self.partition(" ")[0] in ("ansible", "ansible-playbook")
 
     def with_options(self, options: str) -> Command:
         """Return the command with more options, which must not alter its effect."""
@@ -71,15 +75,29 @@ class PlaybookCommand(Command):
 NO_COMMAND = Command("", "reads")
 
 
-def required_step(advice: str, command: Command) -> list[str]:
-    """Return advice and its command as plain data, which can pass through Ansible's variables."""
-    request = [json.dumps(command.request.stored())] if isinstance(command, PlaybookCommand) else []
-    return [advice, str(command), command.effect, *request]
+class RequiredStep(t.TypedDict):
+    """A next step that the run itself has found, as plain data that can pass through Ansible's variables."""
+
+    advice: str
+    command: t.Annotated[str, "empty: no command helps"]
+    effect: Effect
+    request: t.NotRequired[t.Annotated[StoredRequest, "what the command requests, if it runs a playbook"]]
+    repeats_run: t.Annotated[bool, "the run's own request follows the advice"]
 
 
-def of_required_step(step: t.Sequence[str]) -> Command:
-    """Return the command in a result of `required_step`. Earlier releases have stored no effect and no request."""
-    if step[3:]:
-        return PlaybookCommand(Request.from_stored(json.loads(step[3])))
-    effect: Effect = next((effect for effect in t.get_args(Effect) if effect in step[2:]), "changes")
-    return Command(step[1], effect) if step[1] else NO_COMMAND
+def required_step(advice: str, command: Command = NO_COMMAND) -> RequiredStep:
+    """Return advice with its command."""
+    step = RequiredStep(advice=advice, command=str(command), effect=command.effect, repeats_run=False)
+    return {**step, "request": command.request.stored()} if isinstance(command, PlaybookCommand) else step
+
+
+def step_before_repeat(advice: str) -> RequiredStep:
+    """Return advice after which the operator repeats the run."""
+    return {**required_step(advice), "repeats_run": True}
+
+
+def command_of(step: RequiredStep) -> Command:
+    """Return the command of a required step."""
+    if "request" in step:
+        return PlaybookCommand(Request.from_stored(step["request"]))
+    return Command(step["command"], step["effect"])

@@ -16,6 +16,7 @@ from ...module_utils._generation.untested import UntestedOptions
 from ...module_utils._observation.schema import LastChange
 from ...module_utils._service.busy import HarmedWork, JobKind
 from ...module_utils._service.operation import ServiceControl
+from .._base._command import RequiredStep
 from .._base._host import HostSummary
 from .._base._node_plan import NodePlan
 from .._base._request import StoredRequest
@@ -314,8 +315,8 @@ class MacObstacle(t.TypedDict):
 
     reason: RemainingReason
     detail: str
-    # What the operator can do about it, as in `required_step`. It is empty if the other nodes come first.
-    step: list[str]
+    # What the operator can do about it. It is None if the other nodes come first.
+    step: RequiredStep | None
 
 
 class HostsSource(t.TypedDict):
@@ -398,8 +399,8 @@ class OptionalPart(t.TypedDict, total=False):
     unprotectable: dict[str, list[str]]
     # The nodes that a rollback makes a second leader again, each with the cause.
     second_leaders: dict[str, str]
-    # What the operator has to do about a refusal, and the command for it. It is empty if no single step resolves it.
-    required_step: list[str]
+    # What the operator has to do about a refusal. It is None if no single step resolves it.
+    required_step: RequiredStep | None
     # At the end of a run, the final check lacks something that the run has just seen.
     look_again: bool
     # The nodes that tags have selected.

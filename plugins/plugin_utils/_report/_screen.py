@@ -11,6 +11,7 @@ from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._diagnosis._types import DiagnosisSummary
 from . import (
+    _advice,
     _causes,
     _change_text,
     _console,
@@ -104,7 +105,7 @@ def report_lines(
     files = {
         "report": [_relative(f"{path}/report.html")] if path else [],
         "plan": [_relative(f"{path}/plan.html")] if path and run.get("plan") else [],
-        "undo": list(filter(None, [_next_step.undo_command(run)])),
+        "undo": list(filter(None, [_advice.undo_command(run)])),
     }
     state = _state(after, report["before"] if report["verified"] else None)
     verdict = [_result.sentence(report), *_headline.lines(report), state, *_gpus.verdict(after), *_forecast(report)]
@@ -178,7 +179,7 @@ def _refusal_lines(report: Report) -> list[str]:
 def waiting_lines(report: Report, seconds: float) -> list[str]:
     """Return what a task has done so far, before it waits for jobs."""
     wait = f"up to {_text.format_duration(seconds)}. Each node that becomes free gets a run of its own."
-    undo = list(filter(None, [_next_step.undo_command(report["run"])]))
+    undo = list(filter(None, [_advice.undo_command(report["run"])]))
     return [_result.sentence(report), *_labelled({"later": _later_lines(report), "undo": undo, "wait": [wait]}, None)]
 
 

@@ -8,6 +8,7 @@ import typing as t
 from ...module_utils._node.changes import KindOfChange
 from ...module_utils._observation.schema import ProbeName
 from .._base._changes import RunInfo
+from .._base._command import RequiredStep
 from .._base._request import StoredRequest
 from .._base._settings import Task
 from .._diagnosis._activity import Activity
@@ -171,7 +172,7 @@ class ReportedRun(RunInfo, _RequestBefore2):
     notes: t.NotRequired[t.Annotated[list[str], "what else the operator should know about the result"]]
     setup_step: t.NotRequired[t.Annotated[SetupStep, "after `setup`, the next step of the set-up"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]
-    required_step: t.NotRequired[t.Annotated[list[str], "advice on a refusal; its command, effect and request"]]
+    required_step: t.NotRequired[t.Annotated[RequiredStep | list[str] | None, "a list before 3.0.0"]]
 
 
 class ReportedRestart(t.TypedDict):

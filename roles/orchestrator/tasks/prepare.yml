@@ -8,13 +8,10 @@
   ansible.builtin.include_tasks: install.yml
   when: __p2p_work.installation | default(none) is not none
 
-- name: Add the startup files, with public seeds and relays
-  ansible.builtin.import_tasks: configure.yml
+- name: Pause watchdogs, start Tailscale, and fetch code
+  ansible.builtin.import_tasks: make_ready.yml
 
-- name: Correct the GPU role
-  ansible.builtin.import_tasks: gpu_role.yml
-
-- name: Write both as one generation
+- name: Write the startup files with seeds and relays, the GPU role, and any on-start hook
   ansible.builtin.include_tasks: generation.yml
   when: __p2p_prepared.gets_files
 

@@ -10,7 +10,5 @@ __p2p_not_observed: >-
   Use --limit to select nodes.
 # A task sets this to the failure or refusal that stops the run.
 p2p_stopped: {}
-# The paths that the roles' tasks have added to the node's new generation.
-__p2p_new_files: []
 # What the run has planned for this node. It is empty if the node only gets housekeeping.
 __p2p_work: "{{ __p2p_judged.nodes[inventory_hostname] | default({}) }}"

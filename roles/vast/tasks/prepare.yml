@@ -3,9 +3,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # A Vast.ai node is a container without systemd. It only runs /root/onstart.sh (vast_on_start_hooks) when it starts.
-- name: Add the on-start hook, which starts the orchestrator, to the new generation
-  ansible.builtin.set_fact:
-    __p2p_new_files: "{{ __p2p_new_files + __p2p_prepared.files.on_start_hook }}"
-
 - name: Prepare the Vast.ai node
   ansible.builtin.import_role: {name: ringrift.p2p.orchestrator, tasks_from: prepare}

@@ -279,7 +279,7 @@ def test_the_operators_work_is_never_touched(mac, work, detail):
 
 def test_the_advice_for_a_checkout_that_is_ahead_leads_to_the_nodes_code(mac):
     assert not restart(mac, commit=mac.push(library("second"))).get("failed")
-    _advice, command, _effect = restart(mac, commit=mac.first_commit)["obstacle"]["step"]
+    command = restart(mac, commit=mac.first_commit)["obstacle"]["step"]["command"]
     subprocess.run(command, shell=True, check=True, capture_output=True)
     assert not restart(mac, commit=mac.first_commit).get("failed")
     assert mac.health()["code"] == "first"

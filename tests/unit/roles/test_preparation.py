@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible.errors import AnsibleActionFail
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _preparation
 from ansible_collections.ringrift.p2p.tests.support import acts
 from ansible_collections.ringrift.p2p.tests.support.stage_runs import REPAIR, REPLACED, Stages, judged, scene
@@ -42,19 +41,8 @@ def test_each_node_gets_the_role_of_its_provider():
     assert roles == ["vast", "lambda", "orchestrator"]
 
 
-def test_the_hook_is_a_startup_file_unless_the_providers_role_adds_it():
-    nodes = _preparation.nodes(acts.state(planned()["p2p_judged"]))
-    assert nodes["a"]["files"] == {"on_start_hook": [HOOK], "startup": [START], "gpu_role": [HOSTS_FILE, PROFILE]}
-    assert nodes["c"]["files"] == {"on_start_hook": [], "startup": [START, HOOK], "gpu_role": [HOSTS_FILE, PROFILE]}
-
-
 def test_a_run_that_has_stopped_prepares_no_node():
     assert _preparation.nodes(acts.state(planned()["p2p_judged"], p2p_stopped={"msg": "paused"})) == {}
-
-
-def test_a_part_of_a_generation_is_not_written():
-    with pytest.raises(AnsibleActionFail, match=f"no task has added {HOOK}"):
-        _preparation.generation_files({"files": FILES}, [START, HOSTS_FILE, PROFILE])
 
 
 def calls_on(calls, node):
@@ -69,7 +57,7 @@ def calls_on(calls, node):
 def test_the_roles_write_one_generation_and_then_clear_the_locks(tmp_path):
     done, calls = Stages(tmp_path, (*REPLACED, "stale_locks"))(REPAIR, PROVIDERS, scene(), **planned())
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "ringrift.p2p.vast : Add the on-start hook" in done.stdout
+    assert "Write the startup files with seeds and relays, the GPU role" in done.stdout
     assert [calls_on(calls, node) for node in PROVIDERS] == [["node_config", "stale_locks"]] * 3
     for _node, module, given, _check in calls:
         if module == "node_config":

@@ -13,7 +13,7 @@ from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import CATALOGUE, CAUSES, Trait
 from ..._findings._work import OUTCOME_OF
-from ..._report import _causes, _headline, _history, _next_step, _report, _request, _resolution, _symptoms
+from ..._report import _advice, _causes, _headline, _history, _report, _request, _resolution, _symptoms
 from ..._report._report import FindingGroup
 from ..._report._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from ..._report._types import Report, ReportedFinding
@@ -96,7 +96,7 @@ def blocks(
         (sentence,) = _headline.cluster_lines(snapshot)
         group = _report.group_findings(map(_masked, findings[NO_NODE_REACHED]), {})[0]
         title = _markup.prose(f"🔴 {_capitalized(when(keys))}: {sentence} ({NO_NODE_REACHED})", TITLE_LENGTH)
-        return [Block(list(keys), title, _causes.evidence_of(group), _advice(group, report, terminal))]
+        return [Block(list(keys), title, _causes.evidence_of(group), _advice_lines(group, report, terminal))]
     roots = dict.fromkeys(root for key in keys for root in causes.get(key, [key]))
     key_of = {_history.key(finding): key for key in roots for finding in findings[key]}
     result = []
@@ -108,7 +108,7 @@ def blocks(
         subject = f"{names(nodes)}, {when(covered)}" if nodes else _capitalized(when(covered))
         effects = [findings[key][0] for key in symptoms]
         title = _title(subject, group, own[0].partition(" ")[0], effects, is_cause_new=len(covered) > len(symptoms))
-        result.append(Block(covered, title, _causes.evidence_of(group), _advice(group, report, terminal)))
+        result.append(Block(covered, title, _causes.evidence_of(group), _advice_lines(group, report, terminal)))
     return result
 
 
@@ -131,11 +131,11 @@ def _masked(finding: ReportedFinding) -> ReportedFinding:
     return {**finding, "evidence": [secrets.mask_text(line) for line in finding["evidence"]]}
 
 
-def _advice(group: FindingGroup, report: Report, terminal: Terminal | None) -> list[str]:
+def _advice_lines(group: FindingGroup, report: Report, terminal: Terminal | None) -> list[str]:
     """Return the remedy that the terminal prints, and a command that changes nothing."""
-    step = _next_step.step_for(group, report)
+    first = _advice.command_for(group, report)
     remedy = _markup.prose(_request.respelled(group["remedy"], report["run"].get("playbook_folder")), ADVICE_LENGTH)
-    command, is_own = step.command.previewed(), group["first"] != _catalogue.DIAGNOSE
+    command, is_own = first.previewed(), group["first"] != _catalogue.DIAGNOSE
     is_usable = _markup.can_show_verbatim(group["first"]) and len(group["first"]) <= COMMAND_LENGTH
     if command.changes_something or not is_usable:
         # A remedy may end with "run this:", which must not seem to mean the command below.
@@ -143,7 +143,7 @@ def _advice(group: FindingGroup, report: Report, terminal: Terminal | None) -> l
         lead, command = f"To get the command, run{_where(terminal)}:", _diagnosis_of(group, report)
     elif command.effect == "reads_elsewhere":
         lead = "The command:"
-    elif step.command.effect == "has_preview":
+    elif first.effect == "has_preview":
         lead = f"To preview that, run{_where(terminal)}:"
     else:
         lead = f"To {'see more' if is_own else 'check again'}, run{_where(terminal)}:"
@@ -156,7 +156,7 @@ def _diagnosis_of(group: FindingGroup, report: Report) -> Command:
     limited = _findings.on_nodes(_catalogue.DIAGNOSE.limited_to("NODE"), group["nodes"])
     can_limit = all(_resolution.is_managed(name, report) for name in group["nodes"]) and not needs_all_nodes
     is_usable = can_limit and len(limited) <= COMMAND_LENGTH and _markup.can_show_verbatim(limited)
-    return _next_step.for_same_cluster(limited if is_usable else _catalogue.DIAGNOSE, report["run"])
+    return _advice.for_same_cluster(limited if is_usable else _catalogue.DIAGNOSE, report["run"])
 
 
 def _where(terminal: Terminal | None) -> str:

@@ -99,9 +99,9 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     advised = (refusal for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)
     steps = (required_step(refusal.advice, refusal.command) for refusal in advised)
     # Without a leader, the finding about that outage has the better advice.
-    fallback = ["Resolve the reason above, then repeat the run", ""] if unsafe and facts.leaders else []
+    fallback = required_step("Resolve the reason above, then repeat the run") if unsafe and facts.leaders else None
     # An outage has the more urgent step.
-    trial_step = [] if run_plan["is_degraded"] else list(chosen.trial.step)
+    trial_step = None if run_plan["is_degraded"] else chosen.trial.step
     run_plan["required_step"] = next(steps, fallback or trial_step)
     if chosen.trial.after_worker or chosen.trial.held:
         run_plan["trial"] = {"after_worker": list(chosen.trial.after_worker), "held": dict(chosen.trial.held)}

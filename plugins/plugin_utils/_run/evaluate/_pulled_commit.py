@@ -11,7 +11,7 @@ import typing as t
 
 from ....module_utils._observation.schema import Observation
 from ..._base import _providers, _text
-from ..._base._command import required_step
+from ..._base._command import RequiredStep, required_step, step_before_repeat
 from ..._diagnosis.node import _crashes
 from ..._findings._catalogue import STABILIZE, UPDATE_ALL
 from ..._observation import _facts
@@ -29,7 +29,7 @@ class Trial(t.NamedTuple):
     after_worker: t.Sequence[str] = ()
     # Why nodes don't restart, and the step that resolves that.
     held: t.Mapping[str, Remaining] = {}
-    step: t.Sequence[str] = ()
+    step: RequiredStep | None = None
 
 
 def has_moved(observation: Observation) -> bool:
@@ -38,7 +38,7 @@ def has_moved(observation: Observation) -> bool:
     return bool(software["revision"]) and software["running_revision"] not in (None, software["revision"])
 
 
-def return_step(problem: str, observation: Observation) -> list[str]:
+def return_step(problem: str, observation: Observation) -> RequiredStep:
     """Return the step that brings all checkouts back to the commit that a node's process runs."""
     commit = _request.short(str(observation["orchestrator"]["running_revision"]))
     command = UPDATE_ALL.with_variables(orchestrator_revision=commit)
@@ -67,7 +67,7 @@ def plan(survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Ite
 
 def before_rollback(
     survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Iterable[str]
-) -> tuple[dict[str, list[str]], t.Sequence[str]]:
+) -> tuple[dict[str, list[str]], RequiredStep | None]:
     """Return why a rollback skips nodes, and the step for that. It can't try a commit, because it reverts no node."""
     trial = plan(survey, nodes, restarted, proven)
     skipped = {name: [why["detail"]] for name, why in trial.held.items()}
@@ -103,7 +103,7 @@ def _plan_commit(commit: str, due: t.Sequence[str], survey: Survey) -> Trial:
     why = Remaining(reason="skipped", detail=f"its restart would start {short}, which no worker has tried yet")
     if started.keys() - essential:
         soak = _text.format_duration(survey.settings["p2p_soak"])
-        step = [f"Run this again when a worker has run {short} for {soak}"]
+        step = step_before_repeat(f"Run this again when a worker has run {short} for {soak}")
     else:
         update = UPDATE_ALL.limited_to(workers[0]).with_variables(orchestrator_revision=short)
         step = required_step(f"Try {short} on a worker first", update)

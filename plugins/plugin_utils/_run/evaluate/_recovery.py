@@ -166,7 +166,7 @@ def with_returned_voters(
     return {
         **final_plan,
         "before": {**before, "problems": [*problems, *before["problems"]]},
-        "required_step": required_step(advice, _catalogue.DIAGNOSE) if returned else [],
+        "required_step": required_step(advice, _catalogue.DIAGNOSE) if returned else None,
     }
 
 

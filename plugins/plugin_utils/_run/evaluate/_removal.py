@@ -7,6 +7,7 @@ import typing as t
 
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from ..._base import _providers, _text
+from ..._base._command import step_before_repeat
 from ..._base._task_results import ConfigResult
 from ..._hosts_file import _values
 from ..._hosts_file._types import Cluster
@@ -31,7 +32,7 @@ def without_second_leaders(
     if not refusals:
         return run_plan
     advice = f"{' '.join(edits)} After an edit of a unit, run `systemctl daemon-reload` there. Then run this again"
-    return _evaluation.refused({**run_plan, "required_step": [advice]}, refusals)
+    return _evaluation.refused({**run_plan, "required_step": step_before_repeat(advice)}, refusals)
 
 
 def not_contacted(cluster: Cluster, scope: t.Container[str]) -> dict[str, str]:

@@ -7,7 +7,7 @@ import typing as t
 
 from ....module_utils._observation.schema import Observation
 from ..._base import _text
-from ..._base._command import PlaybookCommand, required_step
+from ..._base._command import PlaybookCommand, RequiredStep, required_step
 from ..._base._outcome import OutcomeStatus
 from ..._base._request import Playbook
 from ..._findings._catalogue import Code
@@ -90,11 +90,11 @@ def earlier_runs(state: RunState, run: ReportedRun, past_runs: t.Sequence[Changi
     return _update_runs.find(commit, replaced, current, past_runs, seen)
 
 
-def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> list[str]:
+def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> RequiredStep | None:
     """Return the step that undoes the earlier runs of an update whose last run a rollback has undone."""
     check = _LastCheck(state)
     if state.is_check_mode or state.request.undone_run or progress(state)["remaining"]:
-        return []
+        return None
     moved = [name for name, work in state.plan["nodes"].items() if work["back"] and "revision" in work["back"]]
     seen = _update_runs.code_of(check.observations)
     current = _update_runs.commits(seen)
@@ -104,7 +104,7 @@ def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> list[
             names = _text.join_names([name for name in current if current[name] == _request.short(commit)], 3)
             advice = f"An earlier run has given the same commit to {names}. Undo that too"
             return required_step(advice, PlaybookCommand(_request.reversal(*undo)))
-    return []
+    return None
 
 
 def notes(state: RunState) -> list[str]:

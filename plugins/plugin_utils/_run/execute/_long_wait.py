@@ -11,6 +11,7 @@ import typing as t
 from ....module_utils._cluster.view import epoch_seconds
 from ....module_utils._node.changes import Change, kinds_of
 from ..._base import _text
+from ..._base._command import RequiredStep
 from ..._report import _result
 from ..._report._report import changes_of
 from ..._report._types import Progress, Remaining, Report, ReportedRun, WaitedNode
@@ -107,7 +108,7 @@ class Ending(t.NamedTuple):
     # What has gone wrong, and what has only kept a Mac from its turn.
     failures: t.Sequence[str]
     problems: t.Sequence[str]
-    required_step: list[str]
+    required_step: RequiredStep | None
     notes: list[str]
 
 

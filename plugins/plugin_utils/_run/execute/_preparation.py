@@ -5,18 +5,9 @@
 
 import typing as t
 
-from ansible.errors import AnsibleActionFail
-
-from ....module_utils._generation.entries import FileEntry
-from ....module_utils._generation.path_states import HOSTS_FILE_SUFFIX
-from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ..._base import _providers
 from ..._node_files._types import LockArguments
-from ..._report._run_types import NodeWork
 from .._state import RunState
-
-# The parts of a generation. Each has a task that adds it.
-Part = t.Literal["on_start_hook", "startup", "gpu_role"]
 
 
 class HostsEdit(t.TypedDict):
@@ -32,8 +23,6 @@ class NodePreparation(t.TypedDict):
 
     role: str
     gets_files: bool
-    # The paths of its new files.
-    files: dict[Part, list[str]]
     stale_locks: LockArguments | None
 
 
@@ -59,33 +48,9 @@ def nodes(state: RunState) -> dict[str, NodePreparation]:
         host = run_plan["cluster"]["hosts"].get(name)
         role = host["provider"] if host and host["provider"] in _providers.ROLES else "orchestrator"
         work = run_plan["nodes"].get(name) if name in run_plan["configure"] else None
-        files: dict[Part, list[str]] = {part: [] for part in t.get_args(Part)}
-        for entry in work["files"] if work else ():
-            files[_part_of(entry, role)].append(entry["path"])
         preparations[name] = {
             "role": f"ringrift.p2p.{role}",
             "gets_files": work is not None,
-            "files": files,
             "stale_locks": work["stale_locks"] if work else None,
         }
     return preparations
-
-
-def _part_of(entry: FileEntry, role: str) -> Part:
-    """Return the part that a file belongs to. In another provider's container, the hook is a startup file."""
-    if "block" in entry and role in _providers.CONTAINER_PROVIDERS:
-        return "on_start_hook"
-    removed_lines = [*(entry.get("without") or ()), *(entry.get("disable_lines") or ())]
-    if entry["path"].endswith(HOSTS_FILE_SUFFIX) or any(COORDINATOR_VARIABLE in line for line in removed_lines):
-        return "gpu_role"
-    return "startup"
-
-
-def generation_files(work: NodeWork, added: t.Collection[str]) -> list[FileEntry]:
-    """Return the files to write, in the order of the plan. Raises AnsibleActionFail unless all have been `added`."""
-    missing = [entry["path"] for entry in work["files"] if entry["path"] not in added]
-    if missing:
-        raise AnsibleActionFail(
-            f"its files only work together, and no task has added {', '.join(missing)}. Run all tasks of the role."
-        )
-    return work["files"]

@@ -173,15 +173,15 @@ def _starts_own_checkout(state: RunState, name: str, observation: Observation) -
     return _pulled_commit.has_moved(observation) and state.plan.get("commits", {}).get(name, checked_out) == checked_out
 
 
-def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
-    """Return what to do after a node has not stayed up with a change, and the command. It is empty otherwise.
+def required_step(state: RunState, lasting: t.Collection[str]) -> _command.RequiredStep | None:
+    """Return what to do if a node has not stayed up with a change.
 
     `lasting` lists the nodes that still have changes of this run.
     """
     run_plan = state.plan
     crashed = [name for name in (*crashed_nodes(state), *late_exits(state)) if _changes(run_plan, name)]
     if not crashed:
-        return []
+        return None
     kinds = {change for name in crashed for change in _changes(run_plan, name)}
     problem = f"{_text.join_names(crashed, 3)} did not stay up with the new {' and '.join(sorted(kinds))}"
     for name in crashed:
@@ -192,4 +192,4 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
     remaining = [name for name in lasting if kinds & _changes(run_plan, name)]
     if remaining:
         return _command.required_step(f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK)
-    return [f"{problem}, so the change was rolled back. Fix the error above before you try again", ""]
+    return _command.required_step(f"{problem}, so the change was rolled back. Fix the error above before you try again")

@@ -5,7 +5,7 @@
 
 import contextlib
 
-from ..._base._command import of_required_step
+from ..._base._command import command_of
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
 from ..._findings import _findings
@@ -122,9 +122,9 @@ def with_checkout_advice(run_plan: RunPlan, survey: Survey) -> RunPlan:
             if commit and _is_update_advice(finding):
                 mac = _local_mac.observe(survey.cluster["hosts"][name], commit, _mac_plan.revision(survey))
                 found = _mac_plan.checkout_obstacle(name, mac.checkout, commit) if mac.checkout else None
-        if found:
-            remedy = f"{found['detail'][0].upper()}{found['detail'][1:]}. {found['step'][0]}."
-            findings.append(_findings.with_command({**finding, "remedy": remedy}, of_required_step(found["step"])))
+        if found and (step := found["step"]):
+            remedy = f"{found['detail'][0].upper()}{found['detail'][1:]}. {step['advice']}."
+            findings.append(_findings.with_command({**finding, "remedy": remedy}, command_of(step)))
         else:
             findings.append(finding)
     return {**run_plan, "before": {**run_plan["before"], "findings": findings}}

@@ -4,6 +4,7 @@
 """Find out what a run has done on the Macs, and what is left to do there. Pure."""
 
 from ..._base import _changes, _text
+from ..._base._command import RequiredStep, step_before_repeat
 from ..._report._run_types import MacObstacle, MacPlan, RunPlan
 from ..._report._types import Progress
 from .._state import RunState
@@ -11,7 +12,7 @@ from .._types import MacTurn
 from ..evaluate import _waves
 from . import _mac_plan
 
-_RETRY = ["Fix the problems above, then run this again"]
+_RETRY = step_before_repeat("Fix the problems above, then run this again")
 
 
 def latest_plan(state: RunState) -> RunPlan:
@@ -42,7 +43,7 @@ def _obstacle(state: RunState, name: str, mac: MacPlan) -> MacObstacle | None:
     if mac["obstacle"] or not mac["reason"]:
         return mac["obstacle"]
     # The run has stopped before the Mac's turn, or the last check contradicts the restart.
-    return {"reason": "failed", "detail": "", "step": []}
+    return {"reason": "failed", "detail": "", "step": None}
 
 
 def _obstacles(state: RunState) -> dict[str, MacObstacle]:
@@ -51,7 +52,7 @@ def _obstacles(state: RunState) -> dict[str, MacObstacle]:
     if state.limited_to and (state.plan.get("failed") or state.plan.get("moved") or state.plan.get("refusals")):
         # The command that repeats the run must keep the Macs in its limit.
         for name in set(state.limited_to).intersection(state.setup["heard"]).difference(macs):
-            obstacles[name] = {"reason": "failed", "detail": "", "step": []}
+            obstacles[name] = {"reason": "failed", "detail": "", "step": None}
     return obstacles
 
 
@@ -88,13 +89,13 @@ def notes(state: RunState) -> list[str]:
     return sentences
 
 
-def next_step(state: RunState, progress: Progress) -> list[str]:
+def next_step(state: RunState, progress: Progress) -> RequiredStep | None:
     """Return the step that finishes the request, if only a Mac remains."""
     obstacles = _obstacles(state)
     has_planned_work = state.is_check_mode and (state.plan["act"] or state.mac_restart.get("changed"))
     if has_planned_work or progress["remaining"].keys() - obstacles.keys():
-        return []
-    return next((found["step"] for found in obstacles.values() if found["step"]), [])
+        return None
+    return next((found["step"] for found in obstacles.values() if found["step"]), None)
 
 
 def turn(state: RunState, has_failures: bool) -> MacTurn:

@@ -14,7 +14,7 @@ import typing as t
 from ....module_utils._cluster import guard
 from ....module_utils._service import busy
 from ..._base import _text
-from ..._base._command import NO_COMMAND, Command, required_step
+from ..._base._command import NO_COMMAND, Command, required_step, step_before_repeat
 from ..._base._request import Playbook
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
@@ -124,8 +124,9 @@ def elsewhere(name: str, reason: str) -> MacObstacle:
 
 def obstacle(detail: str, advice: str = "", command: Command = NO_COMMAND) -> MacObstacle:
     """Return an obstacle. Without a command, the advice is about the run's own request."""
-    step = required_step(advice or "Resolve the reason above, then run this again", command)
-    return {"reason": "skipped", "detail": detail, "step": step if command else step[:1]}
+    advice = advice or "Resolve the reason above, then run this again"
+    step = required_step(advice, command) if command else step_before_repeat(advice)
+    return {"reason": "skipped", "detail": detail, "step": step}
 
 
 def job_obstacle(name: str, jobs: t.Iterable[busy.HarmedWork], policy: busy.BusyPolicy) -> MacObstacle | None:
@@ -292,10 +293,10 @@ class _Decision:
             return obstacle("it only gets the commit that the nodes run", "Update the nodes first", update)
         waiting = self.earlier.waiting if self.earlier else _expected_to_wait(self.run_plan)
         if waiting:
-            return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": []}
+            return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": None}
         is_tried = self.commit in _running_commits(self.survey) or not self.earlier and self.run_plan["waves"]
         if not is_tried:
-            return {**obstacle("no node runs the commit yet"), "step": []}
+            return {**obstacle("no node runs the commit yet"), "step": None}
         return checkout_obstacle(self.name, mac.checkout, self.commit)
 
     def _role_obstacle(self) -> MacObstacle | None:

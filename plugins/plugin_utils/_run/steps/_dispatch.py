@@ -14,12 +14,10 @@ class StepAction(ActionBase):
     """Runs the step that the task's option `step` names."""
 
     STEPS: t.Mapping[str, type[ActionBase]]
-    # The options that some steps have.
-    OPTIONS: t.Mapping[str, object] = {}
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         _validation, arguments = self.validate_argument_spec(
-            {"step": {"type": "str", "choices": list(self.STEPS), "required": True}, **self.OPTIONS}
+            {"step": {"type": "str", "choices": list(self.STEPS), "required": True}}
         )
         step = self.STEPS[arguments["step"]](
             self._task, self._connection, self._play_context, self._loader, self._templar, self._shared_loader_obj

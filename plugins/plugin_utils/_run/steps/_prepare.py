@@ -12,7 +12,7 @@ from ..._base._module_action import ActionResult, Variables
 from ..._node_files import _paths
 from ..._report._run_types import NodeWork
 from .._state import RunState
-from ..execute import _installation_result, _preparation
+from ..execute import _installation_result
 from ..execute._keep_house import NodeHousekeeping
 from ..execute._node_action import NodeAction, module_caller
 from ..execute._repair_node import GenerationWrite, LockRecord, NodeReadiness
@@ -45,11 +45,11 @@ class MakeReady(_PreparationStep):
 
 
 class WriteGeneration(_PreparationStep):
-    """Writes the files that the roles' tasks have added to the node's generation."""
+    """Writes all files of the node's generation."""
 
     def node_steps(self, state: RunState, name: str, variables: Variables) -> GenerationWrite:
         work, call = state.plan["nodes"][name], module_caller(self, variables)
-        files = [*_preparation.generation_files(work, self._task.args["files"]), *self._secrets(state, name, variables)]
+        files = [*work["files"], *self._secrets(state, name, variables)]
         return GenerationWrite(work, call, self._task.check_mode, state.setup["run"]["id"], files)
 
     def _secrets(self, state: RunState, name: str, variables: Variables) -> list[FileEntry]:

@@ -132,7 +132,7 @@ class WriteReport(_task_context.ControllerAction):
             "hosts_file": {"backup": backup, "digest": digest} if backup else None,
             "kind": "rollback" if request.rolls_back else _rollback.kind_of_run(judgement),
             "undoes": "" if state.stopped else judgement.get("undoes", ""),
-            "required_step": judgement.get("required_step", []),
+            "required_step": judgement.get("required_step"),
         }
 
     def _add_request(self, run: ReportedRun, state: RunState, task_vars: Variables) -> None:

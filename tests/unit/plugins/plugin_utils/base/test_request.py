@@ -40,7 +40,7 @@ def test_a_finding_and_a_required_step_keep_the_request_of_their_command():
     command = _command.PlaybookCommand(FULL)
     finding = json.loads(json.dumps(_findings.make("STALE_LOCK", "a", first=command)))
     assert _findings.command_of(finding).request == FULL
-    assert _command.of_required_step(_command.required_step("Run", command)).request == FULL
+    assert _command.command_of(_command.required_step("Run", command)).request == FULL
 
 
 def test_another_command_replaces_the_request_of_a_finding():

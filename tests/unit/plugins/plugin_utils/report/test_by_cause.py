@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CAUSES, SEVERE, code_of
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import make
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _page, _report, _symptoms
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _open_findings, _page, _report, _symptoms
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.alert_reports import MUTE, NODE, NOW, report, two_checks, with_open
 from ansible_collections.ringrift.p2p.tests.support.any_finding import causes_of
@@ -32,8 +32,10 @@ def test_a_minor_finding_never_explains_a_severe_one():
 def test_only_a_severe_cause_of_the_disk_is_blamed_for_a_failed_start(cause):
     start = causes_of("NOT_STARTED")[0]
     diagnosis = cases.diagnosis(2, [NODE], [make(start, NODE, ["x"]), make(cause, NODE, ["x"])])
-    groups = _next_step._OpenFindings(_report.build(diagnosis, None, {}, cases.RUN))
-    assert groups.step_of("NOT_STARTED").why.startswith(cause if CAUSES[cause].severity in SEVERE else start)
+    groups = _open_findings.OpenFindings(_report.build(diagnosis, None, {}, cases.RUN))
+    assert groups.cause_behind("NOT_STARTED")["cause_name"].startswith(
+        cause if CAUSES[cause].severity in SEVERE else start
+    )
 
 
 def stored_by_code(key, was_found=True):

@@ -40,7 +40,6 @@ def test_the_report_has_the_stated_effect(tmp_path, line, effect, changes):
 def test_a_stored_command_without_an_effect_counts_as_a_change(tmp_path):
     finding = {**_findings.make("PORT_TAKEN", NODE), "first": "df -h"}
     assert stored_next_step(tmp_path, [finding])["changes"]
-    assert stored_next_step(tmp_path, required_step=["Run", "df -h"])["changes"]
 
 
 @pytest.mark.parametrize(

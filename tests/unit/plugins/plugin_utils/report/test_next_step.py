@@ -241,3 +241,16 @@ def test_an_unfinished_task_follows_severe_findings_and_needs_a_node_to_work_on(
     task = {"run": "r0", "started": "", "request": UPDATE, "nodes": [WORKER], "commit": "", "secret_options": ["token"]}
     step = step_with(causes, diagnose_only=True, open_tasks=[task])
     assert (step.command == f"{PLAYBOOK}update" and "Add your -e token again" in step.why) is is_offered
+
+
+def test_a_standing_finding_does_not_hold_up_an_update_after_its_trial():
+    progress = {"goals": ["update"], "nodes": [WORKER], "remaining": {}, "commit": "7eddfab" + "0" * 33}
+    run = {"limit": WORKER, "request": {**UPDATE, "nodes": [WORKER]}, "progress": progress, "reached": False}
+    assert step_with({"DISK_LOW.full": OTHER}, **run).why == "Update the other nodes"
+    assert step_with({"DISK_LOW.full": WORKER}, **run).why.startswith("DISK_LOW")
+
+
+def test_a_repair_that_has_failed_on_a_node_comes_before_the_findings_of_other_workers():
+    progress = {"goals": [], "nodes": [WORKER], "remaining": {WORKER: {"reason": "failed", "detail": ""}}}
+    step = step_with({"DISK_LOW.full": OTHER}, reached=False, progress=progress, failed=True, lasting=[OTHER])
+    assert step.why.startswith("Fix the problems above")

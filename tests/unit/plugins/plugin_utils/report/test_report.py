@@ -14,6 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._command import Command
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue, _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _advice,
     _headline,
     _history,
     _next_step,
@@ -264,9 +265,9 @@ def test_every_command_keeps_the_options_that_locate_the_cluster():
         "request": {"task": "stabilize", "variables": {"p2p_batch": "10", "p2p_hosts_file": "/a.yml"}},
     }
     ping, options = Command("ansible vast-1 -m ping", "reads"), "-e p2p_hosts_file=/a.yml -i prod.yml"
-    assert _next_step.for_same_cluster(ping, run) == f"{ping} {options}"
+    assert _advice.for_same_cluster(ping, run) == f"{ping} {options}"
     for command in (_catalogue.DIAGNOSE, _catalogue.DIAGNOSE.with_variables(p2p_hosts_file="/a.yml")):
-        assert _next_step.for_same_cluster(command, run) == f"{_catalogue.DIAGNOSE} {options}"
+        assert _advice.for_same_cluster(command, run) == f"{_catalogue.DIAGNOSE} {options}"
 
 
 def test_a_known_cause_comes_before_the_log_of_a_node_that_could_not_be_started():

@@ -405,7 +405,7 @@ def test_leadership_is_handed_back_to_a_mac_that_leads(cluster, more):
 
 def test_a_mac_that_follows_has_to_be_made_leader_first(cluster):
     judgement = cluster.taken_over_by(NEW).mac_follows(NEW).judge(NEW, leader=MAC)
-    assert not judgement["act"] and judgement["required_step"][1] == _mac_commands.set_leader(MAC, MAC)
+    assert not judgement["act"] and judgement["required_step"]["command"] == _mac_commands.set_leader(MAC, MAC)
 
 
 # --- --limit ---
@@ -517,7 +517,7 @@ def test_a_mac_that_cannot_be_queried_only_replaces_the_leader_if_it_claims_the_
     assert run_plan["waves"] == [[NEW]] * leads
     if not leads:
         assert "its heartbeats do not show that it leads" in run_plan["refusals"][0]
-        assert run_plan["required_step"][1] == _mac_commands.set_leader(MAC, MAC)
+        assert run_plan["required_step"]["command"] == _mac_commands.set_leader(MAC, MAC)
 
 
 @pytest.mark.parametrize("leads", [False, True])

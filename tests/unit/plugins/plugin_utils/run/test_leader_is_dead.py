@@ -64,7 +64,7 @@ def test_a_failover_needs_proof(change, refuses, inputs, cause, is_replaced):
 
 def test_the_refusal_shows_how_to_confirm():
     run_plan = Cluster().mac_died(refuses=False).judge(leader=NEW)
-    assert run_plan["required_step"][1].endswith(f"-e p2p_leader={NEW} -e p2p_switched_off={MAC}")
+    assert run_plan["required_step"]["command"].endswith(f"-e p2p_leader={NEW} -e p2p_switched_off={MAC}")
 
 
 def test_a_stalled_leader_is_not_replaced_even_if_the_operator_confirms():

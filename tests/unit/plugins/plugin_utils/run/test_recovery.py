@@ -208,9 +208,9 @@ def test_the_final_check_reports_a_lost_voter_that_has_come_back(observed, sign)
     added = [line for line in result["before"]["problems"] if line not in final_plan["before"]["problems"]]
     if sign:
         assert len(added) == 1 and "lambda-3 has come back" in added[0] and sign in added[0]
-        assert result["required_step"][0].startswith("Stop the orchestrator on lambda-3,")
+        assert result["required_step"]["advice"].startswith("Stop the orchestrator on lambda-3,")
     else:
-        assert added == [] and result["required_step"] == []
+        assert added == [] and result["required_step"] is None
 
 
 def test_the_final_check_does_not_report_a_surviving_mac_as_returned(observed):
@@ -222,4 +222,4 @@ def test_the_final_check_does_not_report_a_surviving_mac_as_returned(observed):
     recovered = recover(observed, text, p2p_survivors=[*LEFT, "mac-studio"], p2p_gone=GONE).content.decode()
     final_plan = healthy.judge(recovered, list(observed), observed, final=True)
     result = _recovery.with_returned_voters(final_plan, [*VOTERS, "mac-studio"], observed)
-    assert result["before"]["problems"] == final_plan["before"]["problems"] and result["required_step"] == []
+    assert result["before"]["problems"] == final_plan["before"]["problems"] and result["required_step"] is None

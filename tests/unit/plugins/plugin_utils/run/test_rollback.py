@@ -192,7 +192,7 @@ def test_the_good_run_before_one_that_reverted_itself_stays(limited, has_reports
     found = undo(previews, past_runs, limited=limited)
     run_plan, lines = described(found, past_runs)
     assert found.previews == {} and any(f"{name(2)} " in line and "already reverted itself" in line for line in lines)
-    assert run_plan["required_step"][1].endswith(f"rollback{' -l a' * limited} -e p2p_run={name(1)}")
+    assert run_plan["required_step"]["command"].endswith(f"rollback{' -l a' * limited} -e p2p_run={name(1)}")
     assert back(undo(previews, past_runs, asked=name(1))) == "a"
 
 

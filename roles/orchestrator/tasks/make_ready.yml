@@ -12,7 +12,3 @@
 
 - name: Keep the node's outcome
   ansible.builtin.import_tasks: keep_outcome.yml
-
-- name: Add the startup files, with public seeds and relays, to the new generation
-  ansible.builtin.set_fact:
-    __p2p_new_files: "{{ __p2p_new_files + __p2p_prepared.files.startup }}"
