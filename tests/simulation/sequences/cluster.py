@@ -394,7 +394,7 @@ class Cluster:
             return {"time": self.now, "nodes": {name: api.sample_node(endpoints[name], timeout) for name in endpoints}}
 
         return [
-            (http, "_open", self._connect),
+            (http, "open_connection", self._connect),
             (_open_ports, "_lacks_route", lambda _address: False),
             (http, "_request", self._response),
             (api, "sample_round", sample_round),

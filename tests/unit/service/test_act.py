@@ -10,7 +10,7 @@ import pathlib
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, lease
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, lease
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes, operation, options
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, ServiceState
@@ -355,14 +355,15 @@ def test_orchestrators_that_do_not_belong_to_the_service_are_found():
 
 
 def test_the_stand_in_has_the_functions_of_the_real_modules():
-    assert all(hasattr(http, name) for name in ("sample_round", "get_json", "post_json", "try_connect"))
+    assert all(hasattr(api.Web, name) for name in ("sample_round", "get_json", "post_json", "try_connect"))
 
 
-@pytest.mark.parametrize(("attribute", "module"), [("web", http), ("processes", local_processes)])
+@pytest.mark.parametrize(("attribute", "module"), [("web", api.Web), ("processes", local_processes)])
 def test_every_function_that_is_called_through_the_local_node_exists(attribute, module):
     """mypy can't check these calls, and the other tests only reach stand-ins."""
     folder = pathlib.Path(local_processes.__file__).parents[1]
     sources = "".join(path.read_text() for name in ("_service", "_undo") for path in (folder / name).glob("*.py"))
+    sources += pathlib.Path(api.__file__).read_text().replace(" web.", ".web.")
     called = set(re.findall(rf"\._?{attribute}\.(\w+)\(", sources)) - set(dir(dict))
     assert len(called) >= 4 and [name for name in called if not hasattr(module, name)] == []
 

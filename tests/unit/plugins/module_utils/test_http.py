@@ -162,7 +162,7 @@ def test_addresses_of_a_node_are_tried_in_order(server):
     ids=["cached gap", "health fails", "no gap"],
 )
 def test_a_cached_status_without_a_leader_is_completed_from_health(server, monkeypatch, status, code, leader, requests):
-    monkeypatch.setattr(_http, "_LEADER_QUERY_TIMEOUT", 60)
+    monkeypatch.setattr(api, "_LEADER_QUERY_TIMEOUT", 60)
     server.paths["/status"] = (200, {"role": "follower", **status})
     server.paths["/health"] = (code, {"leader_id": "mac"})
     sample = api.reduce_sample(api.sample_node([server.address], 60))
