@@ -194,6 +194,9 @@ class _Check:
         observations = _inputs.observations(self.observed)
         watchdogs = {name: observation["disabled_watchdogs"] for name, observation in observations.items()}
         started = _unfinished_rollback.read(directory, past_runs)
+        if started and started["undoes"] == _rollback.ALL_RUNS:
+            # A cancelled removal must not turn a later rollback into one of all runs.
+            started = None if _unfinished_rollback.has_changed_nothing(started, previews, observations) else started
         if started and requested_run in ("", started["undoes"]):
             previews = _rollback.continued_previews(started, previews, observations)
         rollback = _rollback.plan_rollback(

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide which tasks are still unfinished after a run, and on which nodes. Pure.
 
-A plain repair is not remembered, because the findings show all that it has left.
+A task is only remembered once it has changed something, and for a week at most. A plain repair is not remembered,
+because the findings show all that it has left.
 """
 
 import typing as t
@@ -16,14 +17,15 @@ from .._base._settings import TASKS
 from .._diagnosis.leader import _revision
 from .._diagnosis.node import _protection
 from .._observation import _facts
-from . import _request
-from ._types import OpenTask, ReportedRun
+from . import _request, _verdict
+from ._types import OpenTask, Report, ReportedRun
 
 # These decide which code and files a node has, so the later one counts.
 _CHOOSE_FILES: tuple[Playbook, ...] = ("update", "rollback", "uninstall")
 _PROTECT: tuple[Playbook, ...] = ("setup", "protect")
 REMEMBERED = (*_CHOOSE_FILES, *_PROTECT, "restart")
 _ON_MACS: tuple[Playbook, ...] = ("update", "restart")
+KEPT_SECONDS = 7 * 86400.0
 
 
 def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTask | None:
@@ -40,6 +42,7 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
         return None
     # The operator has agreed to these for the cluster as it was then.
     request = request._replace(
+        nodes=tuple(sorted(nodes, key=_text.natural_key)),
         leader="",
         gone=(),
         busy="" if run.get("busy") == "restart" else request.busy,
@@ -49,7 +52,7 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
         "run": run["id"],
         "started": run["started"],
         "request": request.stored(),
-        "nodes": sorted(nodes, key=_text.natural_key),
+        "nodes": list(request.nodes),
         "commit": commit,
         "secret_options": run.get("secret_options", []),
     }
@@ -78,18 +81,48 @@ def after_later_run(task: OpenTask, run: ReportedRun, checked: t.Iterable[str], 
     if is_undone or (earlier.task == "update" and has_other_commit):
         # The operator has turned away from the task.
         taken.update(task["nodes"])
-    task = with_nodes(task, [name for name in task["nodes"] if name not in taken])
-    if earlier.rolls_back and (run.get("lasting") or run.get("hosts_file")):
-        # On the other nodes, it would now undo the later run too.
-        task["request"] = earlier._replace(nodes=tuple(task["nodes"])).stored()
-    return task
+    return with_nodes(task, [name for name in task["nodes"] if name not in taken])
 
 
 def with_nodes(task: OpenTask, nodes: t.Sequence[str]) -> OpenTask:
-    """Return the task with these remaining nodes. A limit shrinks with them, because it must only name members."""
-    request = Request.from_stored(task["request"])
-    request = request._replace(nodes=tuple(nodes)) if request.nodes else request
+    """Return the task with these remaining nodes. Its request never reaches another node."""
+    request = Request.from_stored(task["request"])._replace(nodes=tuple(nodes))
     return {**task, "nodes": list(nodes), "request": request.stored()}
+
+
+def trace(task: OpenTask, observation: Observation) -> str:
+    """Return the part of a node's state that changes once the task has worked on it."""
+    written, kind = observation["written"], task["request"]["task"]
+    if kind == "update":
+        return str(observation["orchestrator"]["revision"] == task["commit"])
+    if kind == "restart":
+        return str(observation["running"]["pid"])
+    return f"{written['generation']} {written['last_change'] and written['last_change']['run']}"
+
+
+def is_obsolete(task: OpenTask, observations: _facts.Observations, sees_all_nodes: bool, checked_at: float) -> bool:
+    """Return whether a task is too old, or is an update whose commit is no longer the newest one in the cluster."""
+    if _age(task, checked_at) > KEPT_SECONDS:
+        return True
+    if task["request"]["task"] != "update":
+        return False
+    dates = {node["orchestrator"]["revision"]: node["orchestrator"]["revision_time"] for node in observations.values()}
+    date = dates.pop(task["commit"], None)
+    if date is None:
+        return sees_all_nodes
+    return any(other is not None and other >= date for other in dates.values())
+
+
+def to_offer(task: OpenTask, report: Report) -> OpenTask | None:
+    """Return the part of an earlier task that a run could do now."""
+    nodes, unchecked = report["after"]["nodes"], _verdict.coverage_of(report)["unchecked"]
+    if task["request"]["task"] != "update":
+        # A run could do nothing for a node in maintenance, or for one whose outage is muted.
+        return task if any(unchecked.get(name, "limit") == "limit" for name in task["nodes"]) else None
+    # Only a check that has compared both commits proves that a node has the older one. A Mac never moves back.
+    commits = {name: node["vitals"]["revision"] for name, node in nodes.items() if "vitals" in node}
+    older = [name for name in task["nodes"] if name not in unchecked and commits.get(name, "on a Mac")]
+    return with_nodes(task, older) if older and _request.short(task["commit"]) in commits.values() else None
 
 
 def is_fulfilled(task: OpenTask, observation: Observation, checked_at: float) -> bool:

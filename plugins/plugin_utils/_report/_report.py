@@ -368,7 +368,7 @@ def changed_hosts(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding
     return [host for host in changes if host not in restored]
 
 
-def _count_changed(report: Report) -> int:
+def count_changed(report: Report) -> int:
     """Count the changed machines. One whose new files were only prepared and discarded again is as it was."""
     run, changes = report["run"], changes_of(report)
     without_new_files = set(run.get("written", ())).difference(run.get("lasting", ()))
@@ -390,7 +390,7 @@ def summary_line(report: Report, path: str | None = None) -> str:
     after = report["after"]
     quorum = after["quorum"]
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
-    changed = 0 if report["run"]["check_mode"] else _count_changed(report)
+    changed = 0 if report["run"]["check_mode"] else count_changed(report)
     gpus = _gpus.count(after)
     protected, protection_known = _protection.count(after)
     return (

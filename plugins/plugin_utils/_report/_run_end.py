@@ -134,10 +134,9 @@ class RunEnd:
         )
         if is_busy or has_severe or self.run.get("refused") or not self.after["leader_agreed"]:
             return []
-        # A run could do nothing for a node in maintenance, or for one whose outage is muted.
-        unchecked = _verdict.coverage_of(self.report)["unchecked"]
-        tasks = _open_tasks.of_earlier_runs(self.run)
-        return [task for task in tasks if any(unchecked.get(name, "limit") == "limit" for name in task["nodes"])]
+        return list(
+            filter(None, (_open_tasks.to_offer(task, self.report) for task in _open_tasks.of_earlier_runs(self.run)))
+        )
 
     # --- the findings that matter for this request ---
 
@@ -236,6 +235,5 @@ class RunEnd:
         """Return the step that finishes the task of an earlier run."""
         why, request = f"{_open_tasks.sentence(task)}. Finish it", Request.from_stored(task["request"])
         if self._are_unmanaged(task["nodes"]):
-            mac = task["nodes"][0]
-            why, request = f"{why}. Run this on {mac}", request._replace(nodes=(mac,))
+            why, request = f"{why}. Run this on {task['nodes'][0]}", request._replace(nodes=request.nodes[:1])
         return NextStep(_advice.with_secrets(why, task["secret_options"]), PlaybookCommand(request))

@@ -7,13 +7,17 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
+import time
 
 import pytest
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _open_tasks
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _preparation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
@@ -100,7 +104,7 @@ def test_a_restart_is_finished_only_on_the_node_that_it_has_missed(operator):
 
 def test_a_removal_is_offered_before_the_protection_of_the_other_nodes(operator):
     leave_unfinished(operator, f"{PLAY}uninstall.yml")
-    assert offered(operator) == f"{PLAY}uninstall.yml", operator.transcript()
+    assert offered(operator) == f"{PLAY}uninstall.yml -l {AWAY}", operator.transcript()
     operator.type(f"{PLAY}uninstall.yml")
     assert open_tasks(operator) == []
 
@@ -121,7 +125,7 @@ def test_a_protection_that_has_missed_a_node_is_remembered(task):
     with simulation.at_work() as operator:
         leave_unfinished(operator, f"{PLAY}{task}.yml")
         assert open_tasks(operator) == [(task, [AWAY])]
-        assert offered(operator) == f"{PLAY}{task}.yml", operator.transcript()
+        assert offered(operator) == f"{PLAY}{task}.yml -l {AWAY}", operator.transcript()
         operator.type(offered(operator))
         assert open_tasks(operator) == []
 
@@ -301,7 +305,10 @@ def test_the_sample_of_format_1_opens_and_belongs_to_its_own_cluster(operator):
     file.write_text(
         file.read_text().replace("/srv/distributed_hosts.yaml", os.path.realpath(operator.cluster.hosts_file))
     )
-    assert offered(operator) == f"{ROLLBACK} -e p2p_run=20010101T030000.000000Z -e p2p_batch=50"
+    # The sample is older than a week.
+    started = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(operator.cluster.now))
+    file.write_text(re.sub(r'"started": "[^"]*"', f'"started": "{started}"', file.read_text()))
+    assert offered(operator) == f"{ROLLBACK} -l {AWAY} -e p2p_run=20010101T030000.000000Z -e p2p_batch=50"
 
 
 @pytest.mark.parametrize("option", ["orchestrator_revision=main", "p2p_run=0", "p2p_check_interval=5m"])
@@ -311,3 +318,63 @@ def test_a_diagnosis_does_not_pass_on_a_setting_that_the_repair_refuses(operator
     operator.cluster.sleep(600)
     run = operator.type(f"{DIAGNOSE} -e {option}")
     assert run.report["next"]["command"] == f"{PLAY}stabilize.yml", operator.transcript()
+
+
+def pull(operator, names, commit):
+    for name in names:
+        operator.cluster.machines[name].reflog.append((operator.cluster.now, commit))
+    operator.cluster.sleep(100)
+
+
+@pytest.mark.parametrize("names", [(AWAY,), (OTHER,), None], ids=["the missed node", "another node", "all nodes"])
+def test_an_update_ends_when_a_node_gets_a_newer_commit(operator, names):
+    operator.push()
+    leave_unfinished(operator, UPDATE)
+    pull(operator, names or operator.nodes, operator.push())
+    assert open_tasks(operator) == []
+
+
+@pytest.mark.parametrize("limit", [AWAY, OTHER])
+def test_an_update_is_only_offered_by_a_check_that_compares_both_commits(operator, limit):
+    operator.push()
+    leave_unfinished(operator, UPDATE)
+    pull(operator, [AWAY], operator.push())
+    assert "update" not in (operator.type(f"{DIAGNOSE} -l {limit}").report["next"]["command"] or "")
+
+
+def test_a_task_ends_after_a_week(operator):
+    leave_unfinished(operator, RESTART)
+    with simulated.replaced([(_open_tasks, "KEPT_SECONDS", 600)]):
+        assert open_tasks(operator) == [("restart", [AWAY])]
+        operator.cluster.sleep(600)
+        assert open_tasks(operator) == []
+
+
+def test_a_task_that_has_changed_nothing_is_not_remembered(operator):
+    operator.start_training(AWAY)
+    assert operator.type(f"{PLAY}restart.yml -l {AWAY} -e p2p_busy=leave").report["result"]["status"] == "unfinished"
+    assert open_tasks(operator) == []
+
+
+def cancel_before_any_change(operator, line):
+    def cancel(_state):
+        raise controller.Cancelled
+
+    with simulated.replaced([(_preparation, "hosts_edit", cancel)]):
+        assert operator.type(line).report is None
+
+
+@pytest.mark.parametrize("line", [UPDATE, ROLLBACK, RESTART, f"{PLAY}uninstall.yml"])
+def test_a_task_that_was_cancelled_before_any_change_is_not_remembered(operator, line):
+    operator.push()
+    cancel_before_any_change(operator, line)
+    assert operator.type(f"{DIAGNOSE} -l {AWAY}").report["run"]["open_tasks"] == []
+    assert open_tasks(operator) == []
+    assert json.loads((operator.cluster.folder / "reports/tasks.json").read_text())["tasks"] == []
+
+
+def test_a_rollback_after_a_cancelled_removal_only_undoes_the_last_run(operator):
+    operator.push()
+    update = operator.type(UPDATE).report["run"]["id"]
+    cancel_before_any_change(operator, f"{PLAY}uninstall.yml")
+    assert operator.type(ROLLBACK).report["run"]["undoes"] == update, operator.transcript()

@@ -59,6 +59,16 @@ def read(directory: str, past_runs: t.Sequence[ChangingRun]) -> StartedRollback 
     return {**started, "nodes": nodes} if unfinished else None
 
 
+def has_changed_nothing(
+    started: StartedRollback, previews: t.Mapping[str, ConfigResult], observations: Observations
+) -> bool:
+    """Return whether all nodes of a rollback are seen to have the files that they had before it."""
+    return all(
+        name in observations and node["preview"].get("previous") == previews[name].get("previous")
+        for name, node in started["nodes"].items()
+    )
+
+
 def _has_completed(directory: str, run_id: str) -> bool:
     with contextlib.suppress(OSError, ValueError, KeyError):
         return not json.loads(_regular_file.read(os.path.join(directory, run_id, "report.json")))["stopped"]

@@ -34,6 +34,9 @@ class Entry(t.TypedDict):
     # The run's process. Nobody needs to be reminded of a task that is still running.
     pid: int
     process: str
+    # A run that was interrupted may have changed nothing. Until a check shows a change, this has the
+    # `_open_tasks.trace` of each node from before the run, and the task is not reported.
+    traces: t.NotRequired[dict[str, str]]
 
 
 class TaskMemory:
@@ -45,7 +48,7 @@ class TaskMemory:
         self.directory, self.run_id = _report_files.directory_of(state.setup["settings"]), state.setup["run"]["id"]
 
     def begin_work(self, secret_options: list[str]) -> None:
-        """Remember the whole task before its first change, because an interrupted run writes no report."""
+        """Store the whole task before its first change, because an interrupted run writes no report."""
         state = self.state
         if state.is_check_mode or state.continues:
             return
@@ -58,9 +61,15 @@ class TaskMemory:
             "secret_options": secret_options,
         }
         begun = _report.complete_run(run)
+        task, seen = self._left_by(begun), _inputs.observations(state.checks())
         with self._edited() as entries:
+            self._check_traces(entries)
             # The run may still fail and revert itself, so earlier tasks keep their nodes.
-            self._add_run(entries, begun, self._left_by(begun), kept=())
+            self._add_run(entries, begun, task, kept=())
+            if task:
+                entries[-1]["traces"] = {
+                    name: _open_tasks.trace(task, seen[name]) for name in seen.keys() & task["nodes"]
+                }
 
     def after_run(self, report: Report) -> list[OpenTask]:
         """Store what remains after a run. Return the unfinished tasks, the newest first."""
@@ -69,23 +78,34 @@ class TaskMemory:
         is_blind = _snapshot.checked_none(report["after"]) and not report["changes"]
         with self._edited() as entries:
             entries[:] = [entry for entry in entries if entry["task"]["run"] != self.run_id]
+            self._check_traces(entries)
             self._forget_fulfilled(entries)
             if not (has_no_effect or is_blind or state.continues):
                 # The report after a long wait has the ID of its last check.
-                task = None if _has_failed_commit(report) else self._left_by({**run, "id": self.run_id})
+                task = self._left_by({**run, "id": self.run_id}) if _is_worth_finishing(report) else None
                 self._add_run(entries, run, task, kept=task["nodes"] if task else ())
             if _has_failed_commit(report):
                 entries[:] = [entry for entry in entries if not _brings(entry["task"], _report_files.commit_of(run))]
         tasks = []
         for entry in reversed(entries):
-            is_running = entry["pid"] != os.getppid() and entry["process"] == _process(entry["pid"])
             members = [name for name in entry["task"]["nodes"] if name in state.setup["expected"]]
-            if members and entry["hosts_file"] == self.hosts_file and not is_running:
+            if members and entry["hosts_file"] == self.hosts_file and not ("traces" in entry or _is_running(entry)):
                 tasks.append(_open_tasks.with_nodes(entry["task"], members))
         return tasks
 
+    def _check_traces(self, entries: list[Entry]) -> None:
+        """Confirm each interrupted task that has changed a node, and remove those that have changed none."""
+        seen = _inputs.observations(self.state.checks())
+        for entry in self._earlier(entries):
+            if "traces" not in entry or _is_running(entry):
+                continue
+            task, traces = entry["task"], entry.pop("traces")
+            if all(_open_tasks.trace(task, seen[name]) == traces[name] for name in seen.keys() & traces):
+                entry["traces"] = {name: trace for name, trace in traces.items() if name not in seen}
+                entry["task"] = task if entry["traces"] else _open_tasks.with_nodes(task, [])
+
     def _forget_fulfilled(self, entries: list[Entry]) -> None:
-        """Remove the nodes that show the result of their task, or are no longer members."""
+        """Remove obsolete tasks, and the nodes that show the result of their task or are no longer members."""
         setup = self.state.setup
         observations = {**_inputs.observations(self.state.checks()), **_inputs.observations(self.state.checks(True))}
         # A request to retire a node may only be a preview.
@@ -93,8 +113,11 @@ class TaskMemory:
             {*setup["expected"], *self.state.request.gone},
             epoch_seconds(setup["run"]["started"]) or 0,
         )
+        sees_all = all(name in observations for name in setup["expected"] if name in self.managed)
         for entry in self._earlier(entries):
             task = entry["task"]
+            if _open_tasks.is_obsolete(task, observations, sees_all, checked_at) and not _is_running(entry):
+                task = _open_tasks.with_nodes(task, [])
             done = {name for name, seen in observations.items() if _open_tasks.is_fulfilled(task, seen, checked_at)}
             for mac in (name for name in task["nodes"] if name not in self.managed):
                 if any(_open_tasks.is_fulfilled_on_mac(task, mac, seen, checked_at) for seen in observations.values()):
@@ -125,7 +148,7 @@ class TaskMemory:
     def _migrated(self) -> list[Entry]:
         """Return the task that the last run of a release before 2.0.0 has left. Only its report has that."""
         report = _report_files.last_change_before_2(self.directory, self.run_id)
-        task = self._left_by(report["run"]) if report and not _has_failed_commit(report) else None
+        task = self._left_by(report["run"]) if report and _is_worth_finishing(report) else None
         return [Entry(task=task, hosts_file=self.hosts_file, pid=0, process="")] if task else []
 
     @contextlib.contextmanager
@@ -172,7 +195,18 @@ def _checked(entry: t.Any) -> Entry:
         commit=str(stored["commit"]),
         secret_options=[str(name) for name in stored["secret_options"]],
     )
-    return Entry(task=task, hosts_file=str(entry["hosts_file"]), pid=int(entry["pid"]), process=str(entry["process"]))
+    checked = Entry(
+        task=task, hosts_file=str(entry["hosts_file"]), pid=int(entry["pid"]), process=str(entry["process"])
+    )
+    return {**checked, "traces": dict(entry["traces"])} if "traces" in entry else checked
+
+
+def _is_running(entry: Entry) -> bool:
+    return entry["pid"] != os.getppid() and entry["process"] == _process(entry["pid"])
+
+
+def _is_worth_finishing(report: Report) -> bool:
+    return _report.count_changed(report) > 0 and not _has_failed_commit(report)
 
 
 def _process(pid: int) -> str:

@@ -51,7 +51,7 @@ class SetUpController(_task_context.RunAction):
         cluster = _inputs.read_cluster(_regular_file.read(source), source, state.setup["settings"])
         notes = _removal.notes(_removal.not_contacted(cluster, state.setup["scope"]))
         if not set(task_vars["groups"]["p2p"]) <= set(gone):
-            notes.append("The scheduled check stays while other nodes have the collection.")
+            notes.append("The scheduled check stays until a run without -l finds the collection on no node.")
             return {"changed": False, "notes": notes}
         result = module_caller(self, task_vars)("run_step", {"step": "unschedule"}, self._task.check_mode)
         if result.get("failed"):
