@@ -8,3 +8,12 @@ minor_changes:
 breaking_changes:
   - >-
     ``run.required_step`` in ``report.json`` is an object instead of a list. Scripts should read ``next``.
+  - >-
+    ``rollback`` skips a node whose earlier files would make it a second leader, also with ``p2p_run=0``. Make the edit
+    that ``next`` names, and run it again.
+bugfixes:
+  - >-
+    The reminder of an unfinished task could move all nodes back to an old commit, or finish a removal that was cancelled
+    before any change. It now needs a change, only covers the remaining nodes, and ends with a newer commit or after a week.
+  - >-
+    A failover to a voter works if the dead leader is one of three voters, and is ``done`` when the new leader leads.

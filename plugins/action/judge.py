@@ -205,13 +205,10 @@ class _Check:
         rollback = rollback._replace(hosts_file=None) if is_uninstall else rollback
         backup = None if rollback.edited_since else rollback.hosts_file
         inputs = self._common_inputs()._replace(
-            previews=rollback.previews,
-            hosts_backup=_regular_file.read(backup).decode("utf-8") if backup else None,
-            undoes_all_runs=requested_run == _rollback.ALL_RUNS,
+            previews=rollback.previews, hosts_backup=_regular_file.read(backup).decode("utf-8") if backup else None
         )
         run_plan = self._evaluate(inputs)
-        if is_uninstall:
-            run_plan = _removal.without_second_leaders(run_plan, rollback.previews, observations)
+        run_plan = _removal.without_second_leaders(run_plan, self.state.request)
         run_plan = _rollback.with_rollback(run_plan, rollback)
         if started and not run_plan.get("refusals"):
             run_plan["undoes"] = rollback.run

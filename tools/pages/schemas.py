@@ -19,8 +19,6 @@ def of(kind: t.Any, objects: dict[str, t.Any]) -> dict[str, t.Any]:
     """The schema of a type. An annotation is its description, or more of the schema. Its records go to `objects`."""
     outer, inner = t.get_origin(kind), t.get_args(kind)
     if outer is t.Annotated:
-        if len(inner) > 2:
-            return {"anyOf": [{"type": "null"} if item is type(None) else of(item, objects) for item in inner]}
         found = of(inner[0], objects)
         for more in inner[1:]:
             found = {**found, **({"description": more} if isinstance(more, str) else more)}

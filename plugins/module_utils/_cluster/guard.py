@@ -108,9 +108,10 @@ def may_stop(
     current_state = evaluate_cluster(all_views, voters, voters)
     # Once it has stopped, the candidate can't confirm the heartbeats of other voters, so its view is normally ignored.
     # There are two exceptions. In check mode, it stands in for voters that a real run would have started by now. And if
-    # there is only one other voter, nobody else can confirm that voter.
+    # one other voter is enough, there may be nobody else to confirm that voter.
     assumed_alive = (set(expected_alive) & set(voters)) - {candidate}
-    proof = current_state if assumed_alive or len(set(voters) - {candidate}) == 1 else state_without_candidate
+    is_alone = len(set(voters) - {candidate}) == 1 or minimum_voters == 1
+    proof = current_state if assumed_alive or is_alone else state_without_candidate
 
     alive, evidence = [], []
     for name in voters:

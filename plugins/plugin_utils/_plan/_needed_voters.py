@@ -10,6 +10,9 @@ from .._base import _text
 from .._observation import _facts, _presence
 from .._observation._facts import Observations
 
+# Without a leader, the restart of the new one has nothing to lose. Afterwards, it and one other voter are a quorum.
+VOTERS_BESIDE_FIRST_LEADER = _facts.UPSTREAM_MIN_VOTERS - 1
+
 
 def find(
     voters: t.Sequence[str],
@@ -17,11 +20,13 @@ def find(
     startable: t.Container[str],
     hung: t.Container[str | None] = (),
     planned: t.Container[str] = (),
+    first_leaders: t.Container[str | None] = (),
 ) -> dict[str, str]:
     """Return why each running voter can't restart, even after the run has started the `startable` nodes.
 
     A voter with any sign of life counts as up, and so does a startable one that is not proven to be `hung`. The guard
-    decides those cases when it has its own evidence. A `planned` restart needs a quorum of other voters.
+    decides those cases when it has its own evidence. A `planned` restart needs a quorum of other voters. That of
+    the `first_leaders` gives a cluster without a leader one.
     """
     views = _presence.responding_views(observations)
     running = [name for name in voters if name in hung or _facts.responds(observations.get(name))]
@@ -30,6 +35,7 @@ def find(
 
     def may_stop(name: str) -> bool:
         minimum = None if name in planned else _facts.UPSTREAM_MIN_VOTERS
+        minimum = VOTERS_BESIDE_FIRST_LEADER if name in first_leaders else minimum
         return guard.has_enough_voters(name, available, [voters], minimum)
 
     # Hung voters are back once they have restarted.

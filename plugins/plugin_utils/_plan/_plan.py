@@ -196,7 +196,7 @@ class _Planner:
         """Choose a replacement for the preferred leader among the nodes that the run can restart."""
         changeable = {name: observation for name, observation in self.observations.items() if name in self.changeable}
         voters = [name for name in self.cluster["voters"] if name in self.members]
-        needed = _needed_voters.find(voters, self.observations, changeable)
+        needed = _needed_voters.find(voters, self.observations, changeable, first_leaders=voters)
         restartable = {name: observation for name, observation in changeable.items() if name not in needed}
         return _leader_succession.choose_standby(self.cluster, restartable, self.reach.blocked)
 

@@ -167,7 +167,7 @@ _UNFINISHED = (
     _about(lambda end: end.findings.refused_work if end.report["reached"] and end.has_worked else None),
     Step(lambda end: end.has_passed_trial, lambda end: end.on_all_nodes("Update the other nodes")),
     Step(
-        lambda end: end.report["reached"] and end.has_worked and end.request.leader and end.missing_macs,
+        lambda end: (end.report["reached"] or end.status == "done") and end.has_replaced_mac,
         lambda end: NextStep(
             f"When {_text.compact_names(end.missing)} starts again, it will act as a second leader. Check the cluster "
             "then, which prints the command for it",

@@ -28,10 +28,14 @@ def status(report: Report) -> ResultStatus:
         return "failed"
     if run["diagnose_only"] or run["check_mode"]:
         return "checked" if run["diagnose_only"] else "preview"
-    has_remaining = "progress" in run and run["progress"]["remaining"]
-    # A task also repairs its nodes, but only `setup` is asked to.
-    task = _request.of(run).task
-    includes_repair = task == "setup" or task not in TASKS
+    request, after = _request.of(run), report["after"]
+    task, switched_off = request.task, dict(request.variables).get("p2p_switched_off")
+    has_remaining = any(name != switched_off for name in remaining(report))
+    # A task also repairs its nodes, but only `setup` is asked to. So does a change of leader, which leaves the former
+    # leader's machine as it is.
+    leaders = [name for name, node in after["nodes"].items() if node.get("acts_as_leader")]
+    has_new_leader = after["leader_agreed"] and [request.leader] == [after["leader"]] == leaders
+    includes_repair = task == "setup" or not (task in TASKS or has_new_leader)
     # A removal may bring back a fault that no check could foresee.
     has_lost_leader = report["before"]["leader_agreed"] and not report["after"]["leader_agreed"]
     if task == "uninstall" and has_lost_leader and not _snapshot.had_embedded(report["before"]["findings"]):

@@ -42,6 +42,7 @@ class RunEnd:
         self.may_protect = not (self.findings.severe or self.request.rolls_back)
         self.missing = missing_nodes(self.after)
         self.missing_macs = bool(self.missing) and self._are_unmanaged(self.missing)
+        self.has_replaced_mac = self.has_worked and bool(self.request.leader) and self.missing_macs
         self.busy = self.remaining("jobs")
 
     # --- the request ---

@@ -28,6 +28,7 @@ from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._spelling import Correction
 from .._node_files._operator_settings import Change
 from .._node_files._types import CheckoutArguments, LockArguments, PlannedInstallation, ReleaseArguments
+from .._plan._needed_voters import VOTERS_BESIDE_FIRST_LEADER
 from ._job_types import JobAtRisk, TrainingRisk
 from ._types import Remaining, RemainingReason
 
@@ -387,6 +388,8 @@ class OptionalPart(t.TypedDict, total=False):
     mac_handover: MacHandover
     # The voters that only stop while a quorum of others is up, whatever `voters_needed` is.
     planned_voters: list[str]
+    # The node that takes over while none leads. With one other voter up, it may stop.
+    first_leader: str | None
     # The `preferred_leader` that the operator's file keeps until the new leader has taken over.
     former_preference: str | None
     # The path of the hosts file on each node that gets the operator's file at the end.
@@ -397,7 +400,7 @@ class OptionalPart(t.TypedDict, total=False):
     commits: dict[str, str]
     # Why nodes that have other work, and so are not skipped, don't get the keeper.
     unprotectable: dict[str, list[str]]
-    # The nodes that a rollback makes a second leader again, each with the cause.
+    # The nodes that a rollback would make a second leader, each with the edit that prevents that.
     second_leaders: dict[str, str]
     # What the operator has to do about a refusal. It is None if no single step resolves it.
     required_step: RequiredStep | None
@@ -458,6 +461,8 @@ def former_leaders(run_plan: RunPlan) -> list[str]:
 
 def voters_needed(run_plan: RunPlan, name: str) -> int | None:
     """Return how many other voters must be alive when this one stops. None means a quorum."""
+    if name == run_plan.get("first_leader"):
+        return VOTERS_BESIDE_FIRST_LEADER
     return None if name in run_plan.get("planned_voters", ()) else run_plan["voters_needed"]
 
 

@@ -195,7 +195,11 @@ class Cluster:
         self._replacements = [*self._clock(), *self._network(), *self._processes(), *self._keeper()]
         mac = f"  {MAC}:\n    ssh_host: {healthy.address(len(NODES))}\n"
         self.hosts_file = self.folder / "distributed_hosts.yaml"
-        hosts = healthy.hosts_file(len(NODES), len(VOTERS)).replace("gpu_", "cpu_").replace("RTX 4090", "none")
+        hosts = (
+            healthy.hosts_file(len(NODES), len({*VOTERS} - {MAC})).replace("gpu_", "cpu_").replace("RTX 4090", "none")
+        )
+        if MAC in VOTERS:
+            mac += "    p2p_voter: true\n"
         self.hosts_file.write_text(f"preferred_leader: {leader}\n{hosts}{mac}")
         os.utime(self.hosts_file, (self.EPOCH, self.EPOCH))
         with self.simulating():
@@ -219,6 +223,15 @@ class Cluster:
             machine.boot()
             if is_by_hand:
                 Orchestrator(machine, argv, environment=variables, directory=FOLDER)
+
+    def add_coordinator_line(self, name):
+        """Make a node a leader through its own unit."""
+        machine = self.machines[name]
+        with machine.entered():
+            with open(linux.UNIT_FILE, "a") as unit:
+                unit.write("Environment=RINGRIFT_IS_COORDINATOR=true\n")
+            machine.service.load()
+            machine.service.restart()
 
     def close(self):
         with self.simulating():

@@ -39,11 +39,13 @@ def parse(line):
 
 
 @contextlib.contextmanager
-def at_work(leader=simulated.MAC, workers=2, by_hand=()):
+def at_work(leader=simulated.MAC, workers=2, by_hand=(), mac_votes=False):
     """Yield the operator of a cluster of three voters and some workers, whose keepers write their journals."""
     names = tuple(f"{healthy.PROVIDERS[number % 4]}-{number}" for number in range(3 + workers))
     addresses = {f"{healthy.address(number)}:8770": name for number, name in enumerate((*names, simulated.MAC))}
     sizes = [(simulated, "NODES", names), (controller, "NODES", names), (simulated, "ADDRESSES", addresses)]
+    if mac_votes:
+        sizes.append((simulated, "VOTERS", (*names[:2], simulated.MAC)))
     with simulated.replaced(sizes):
         cluster = simulated.Cluster(leader, set(by_hand))
         journal = [

@@ -306,7 +306,7 @@ def test_the_sample_of_format_1_opens_and_belongs_to_its_own_cluster(operator):
         file.read_text().replace("/srv/distributed_hosts.yaml", os.path.realpath(operator.cluster.hosts_file))
     )
     # The sample is older than a week.
-    started = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(operator.cluster.now))
+    started = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(operator.cluster.now - 60))
     file.write_text(re.sub(r'"started": "[^"]*"', f'"started": "{started}"', file.read_text()))
     assert offered(operator) == f"{ROLLBACK} -l {AWAY} -e p2p_run=20010101T030000.000000Z -e p2p_batch=50"
 

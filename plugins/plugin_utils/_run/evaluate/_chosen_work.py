@@ -46,7 +46,7 @@ class ChosenWork(t.NamedTuple):
     # Why single nodes are skipped that would become a second leader.
     leader_refusals: t.Sequence[_leader_change.Refusal] = ()
     # In a rollback: each node's preview and hosts file, whether all nodes get that file at the end, and the nodes that
-    # become a second leader again, each with the cause.
+    # are skipped because they would become a second leader, each with the edit that prevents that.
     previews: t.Mapping[str, ConfigResult] = {}
     hosts_files: dict[str, HostsFileRequest] = {}
     copies_hosts_files: bool = False
@@ -305,12 +305,15 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     restored = _leader_rollback.restored_leadership(
         previews, observations, survey.cluster, leaders, backup, survey.is_uninstall
     )
-    if not survey.inputs.undoes_all_runs:
-        skipped.update(_leader_rollback.blocked_nodes(restored, previews, survey.cluster))
-        previews = {name: preview for name, preview in previews.items() if name not in skipped}
+    second_leaders = {
+        name: _leader_rollback.edit_against_second_leader(name, previews[name], observations[name], survey.is_uninstall)
+        for name in restored.second_leaders
+    }
+    for name, cause in restored.second_leaders.items():
+        skipped[name] = [f"{cause}, which makes a second leader"]
+        del previews[name]
     work = _node_work.plan_rollback(nodes, previews)
     effects = _leader_rollback.effects(restored, previews, work.restart, observations, leaders)
-    second_leaders = {name: cause for name, cause in restored.second_leaders.items() if name in work.restart}
     # Another preferred leader must spread by gossip, so it goes into the current file and not into an old copy.
     current = survey.text.decode() if effects.prepares_leader else None
     files = (
@@ -319,7 +322,7 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     has_stale_copies = backup is not None and _leader_rollback.any_differs(files, observations)
     copies = has_stale_copies or bool(work.touched and (backup is not None or effects.prepares_leader))
     work = work._replace(touched=sorted({*work.touched, *files})) if copies else work
-    leadership = _leader_rollback.leader_part(effects, leaders, bool(second_leaders))
+    leadership = _leader_rollback.leader_part(effects, leaders)
     skipped = {**failed, **skipped}
     chosen = ChosenWork(
         work, skipped, nodes, diagnosis, effects, leadership, (), previews, files, copies, second_leaders

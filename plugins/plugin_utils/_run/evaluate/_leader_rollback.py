@@ -4,6 +4,7 @@
 """Predict who leads RingRift's orchestrators after a rollback, and choose the hosts file that they get. Pure."""
 
 import hashlib
+import posixpath
 import typing as t
 
 from ....module_utils._generation.managed_files import SETTINGS
@@ -12,7 +13,7 @@ from ....module_utils._node import hosts_digest
 from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from ....module_utils._starts.environment_files import is_true
-from ..._base import _providers
+from ..._base import _text
 from ..._base._task_results import ConfigResult
 from ..._diagnosis.node._config_drift import HOSTS_FILE_SUFFIX
 from ..._hosts_file._types import Cluster
@@ -32,8 +33,6 @@ class RestoredLeadership(t.NamedTuple):
     coordinators: frozenset[str]
     # The nodes whose restored files were the cause of a second leader, each with that cause.
     second_leaders: dict[str, str]
-    # The nodes that have the coordinator variable afterwards.
-    with_variable: frozenset[str]
 
 
 def restored_leadership(
@@ -79,27 +78,18 @@ def restored_leadership(
         if name in previews and _enables_raft(previews[name], observations[name]):
             second_leaders.setdefault(name, "Raft would be enabled on it again")
     coordinators = (with_variable - regaining) | (regaining & {preferred, *sole_leaders})
-    return RestoredLeadership(preferred, frozenset(coordinators), second_leaders, frozenset(with_variable))
+    return RestoredLeadership(preferred, frozenset(coordinators), second_leaders)
 
 
-def blocked_nodes(
-    restored: RestoredLeadership, previews: t.Mapping[str, ConfigResult], cluster: Cluster
-) -> dict[str, list[str]]:
-    """Return why nodes are skipped whose rollback would add a leader.
-
-    A node may return to its original startup configuration with all of its faults, unless leadership has been given to
-    a managed node, which that configuration knows nothing about.
-    """
-    preferred = (restored.preferred, cluster["preferred_leader"])
-    has_managed_leader = any(_providers.is_managed(cluster["hosts"].get(name or "")) for name in preferred)
-    return {
-        name: [
-            f"{cause}, which makes a second leader. To undo all runs on it anyway: "
-            f"`ansible-playbook ringrift.p2p.rollback -l {name} -e p2p_run=0`"
-        ]
-        for name, cause in restored.second_leaders.items()
-        if has_managed_leader or previews[name].get("generation")
-    }
+def edit_against_second_leader(name: str, preview: ConfigResult, observation: Observation, is_removal: bool) -> str:
+    """Return what the operator has to edit before a node gets its earlier files back. It is empty if no edit helps."""
+    if preview.get("generation") or not (is_removal or _keeps_own_startup(preview, observation)):
+        return ""
+    if lines := coordinator_lines(preview, observation):
+        return f"On {name}, delete {COORDINATOR_VARIABLE} from {_text.one_line(' and '.join(lines))}."
+    if _enables_raft(preview, observation):
+        return f"On {name}, uninstall pysyncobj, or give its own unit a drop-in with Environment={RAFT_VARIABLE}=false."
+    return ""
 
 
 def effects(
@@ -116,19 +106,17 @@ def effects(
     claiming = restarted & {restored.preferred, *restored.coordinators}
     # A node that did not run with these files may not start.
     taking_over = {name for name in claiming if (previews[name].get("situation") or {}).get("answered") is not False}
-    second_leaders = restarted & restored.second_leaders.keys()
     # If no other node will lead, the current leader keeps its forced-leader flag.
-    is_replaced = bool(taking_over or second_leaders or leaders - restarted)
-    kept_variable = second_leaders & restored.with_variable
+    is_replaced = bool(taking_over or leaders - restarted)
     return _leader_change.Effects(
         leader=restored.preferred or min(restored.coordinators, default=None),
         taking_over=frozenset(taking_over),
-        stepping_down=frozenset(restarted - claiming - kept_variable if is_replaced else ()),
+        stepping_down=frozenset(restarted - claiming if is_replaced else ()),
         prepares_leader=_leader_change.changes_preference(restored.preferred, observations),
     )
 
 
-def leader_part(planned: _leader_change.Effects, leaders: frozenset[str], restores_faults: bool) -> LeaderPart:
+def leader_part(planned: _leader_change.Effects, leaders: frozenset[str]) -> LeaderPart:
     """Return who leads after a rollback. It only waits for a leader if it moves leadership to a single node."""
     successor = planned.leader if planned.leader in planned.taking_over - leaders else None
     needed = sorted({*filter(None, [successor]), *(planned.stepping_down & leaders)})
@@ -136,7 +124,7 @@ def leader_part(planned: _leader_change.Effects, leaders: frozenset[str], restor
     return {
         "leader": planned.leader if moves else None,
         "successor": successor,
-        "moves_leader": moves and not restores_faults,
+        "moves_leader": moves,
         "leader_needs": needed if moves else [],
         "unsolvable_problems": [],
     }
@@ -189,12 +177,21 @@ def _has_variable_afterwards(preview: ConfigResult, observation: Observation, is
     if restores["variables"] is not None:
         return is_true(restores["variables"].get(COORDINATOR_VARIABLE))
     stored = (preview.get("situation") or {}).get("coordinator")
-    if is_removal:
-        # The operator may have edited the node's own files since, and a removal keeps that.
+    if is_removal or (stored and not _was_healthy(preview) and _keeps_own_startup(preview, observation)):
+        # The operator may have deleted the variable from the node's own files since.
         keeps_variable = stored and _facts.coordinator_settings(observation)
         return bool(keeps_variable or coordinator_lines(preview, observation))
     # Earlier releases did not store it.
     return bool(coordinator_lines(preview, observation)) if stored is None else stored
+
+
+def _keeps_own_startup(preview: ConfigResult, observation: Observation) -> bool:
+    """Return whether the node's own unit starts it after a rollback, and no restored file can set the variable."""
+    rewritten, restores = _rewritten_paths(preview), preview.get("restores")
+    units = (item for item in observation["start_mechanisms"] if item["kind"] == "unit" and item["active"])
+    has_dotenv = any(posixpath.basename(path).startswith(".env") for path in rewritten)
+    is_restored = has_dotenv or (restores and restores["sets_coordinator"])
+    return not is_restored and any(unit["location"] not in rewritten for unit in units)
 
 
 def coordinator_lines(preview: ConfigResult, observation: Observation) -> list[str]:

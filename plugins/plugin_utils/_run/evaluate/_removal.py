@@ -5,33 +5,28 @@
 
 import typing as t
 
-from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from ..._base import _providers, _text
-from ..._base._command import step_before_repeat
-from ..._base._task_results import ConfigResult
+from ..._base._command import required_step, step_before_repeat
+from ..._base._request import Request
 from ..._hosts_file import _values
 from ..._hosts_file._types import Cluster
-from ..._observation._facts import Observations
 from ..._report._run_types import RunPlan
-from . import _evaluation, _leader_rollback
+from . import _evaluation
 
 
-def without_second_leaders(
-    run_plan: RunPlan, previews: t.Mapping[str, ConfigResult], observations: Observations
-) -> RunPlan:
-    """Refuse the removal if a node's own startup would make it a second leader, and name the edit that it needs."""
-    refusals, edits = [], []
-    for name, cause in run_plan.get("second_leaders", {}).items():
-        lines = _leader_rollback.coordinator_lines(previews[name], observations[name])
-        if lines:
-            edits.append(f"On {name}, delete {COORDINATOR_VARIABLE} from {_text.one_line(' and '.join(lines))}.")
-        else:
-            setting = f"Environment={RAFT_VARIABLE}=false"
-            edits.append(f"On {name}, uninstall pysyncobj, or give its own unit a drop-in with {setting}.")
-        refusals.append(f"{name} still needs the collection: {cause}, which makes a second leader. {edits[-1]}")
-    if not refusals:
+def without_second_leaders(run_plan: RunPlan, request: Request) -> RunPlan:
+    """Advise the edits of nodes that a rollback skips as second leaders. A removal is refused until they are made."""
+    edits = run_plan.get("second_leaders")
+    if not edits:
         return run_plan
-    advice = f"{' '.join(edits)} After an edit of a unit, run `systemctl daemon-reload` there. Then run this again"
+    advice = " ".join(filter(None, edits.values()))
+    advice = advice and f"{advice} After an edit of a unit, run `systemctl daemon-reload` there. Then run this again"
+    advice = advice or f"Leave the files of {_text.join_names(list(edits), 3)}, so that the cluster keeps one leader"
+    if request.task != "uninstall":
+        return {**run_plan, "required_step": run_plan["required_step"] or required_step(advice)}
+    refusals = [
+        f"{name} still needs the collection: {run_plan['refused'][name][0]}. {edit}" for name, edit in edits.items()
+    ]
     return _evaluation.refused({**run_plan, "required_step": step_before_repeat(advice)}, refusals)
 
 

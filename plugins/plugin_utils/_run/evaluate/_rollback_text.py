@@ -92,8 +92,7 @@ def _leader_lines(run_plan: RunPlan) -> list[str]:
     former = [name for name in run_plan["leader_needs"] if name != leader]
     if leader:
         text.append(f"leader   {leader} will lead" + (f" instead of {', '.join(former)}" if former else ""))
-    causes = run_plan.get("second_leaders", {}).items()
-    return text + _by_node("warning", ((name, f"{cause}, which makes a second leader") for name, cause in causes))
+    return text
 
 
 def _hosts_file_lines(run_plan: RunPlan, rollback: RollbackPlan) -> list[str]:

@@ -67,6 +67,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         **jobs,
         **file_changes,
         "planned_voters": _work_limits.planned_voters(survey, desired, chosen.diagnosis),
+        "first_leader": _work_limits.first_leader(survey, desired),
         "before": summarize(chosen.diagnosis),
         "digest": cluster["digest"],
         "cluster": {"hosts": hosts, "voters": cluster["voters"]},
@@ -78,7 +79,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         "confirmed_firewalls": _firewall.confirmed(firewalls, survey.observations, set(state["connected_ids"])),
         "refused": chosen.skipped,
         "nodes": node_work,
-        "expects_leader": restores_leader and not (leadership["moves_leader"] or chosen.second_leaders),
+        "expects_leader": restores_leader and not leadership["moves_leader"],
     }
     run_plan = _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
     return _with_mac_handover(run_plan, survey, chosen)

@@ -55,9 +55,8 @@ class EvaluationInputs(t.NamedTuple):
     held: t.Collection[str] = ()
     # In a rollback, what `node_config` would do on each node.
     previews: t.Mapping[str, ConfigResult] | None = None
-    # In a rollback, the operator's hosts file if it is restored, and whether all runs are undone.
+    # In a rollback, the operator's hosts file if it is restored.
     hosts_backup: str | None = None
-    undoes_all_runs: bool = False
     # The hosts file has a new voter list that is built from survivors (`_recovery`).
     recovering: bool = False
     # The result of `cluster_health`, if the cluster was monitored to identify the leader.

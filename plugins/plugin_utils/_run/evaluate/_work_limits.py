@@ -51,6 +51,14 @@ def planned_voters(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
     return restarts_that_can_wait(survey.voters, survey, desired, diagnosis)
 
 
+def first_leader(survey: Survey, desired: DesiredCluster) -> str | None:
+    """Return the node that takes over while no other one leads. Raft's stand-in for a missing one does not count."""
+    is_elected = any(view and view["role"] == "leader" for view in survey.views.values())
+    preferred = _leader_change.preferred_by_nodes(survey.observations)
+    has_leader = survey.leaders or (is_elected and preferred in (None, *survey.observations))
+    return None if has_leader or survey.mac_move or survey.is_rollback else desired.successor
+
+
 def restarts_that_can_wait(
     names: t.Iterable[str], survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
 ) -> list[str]:
@@ -77,7 +85,8 @@ def needed_voters(
         return {}
     hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
     planned = planned_voters(survey, desired, diagnosis)
-    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung, planned)
+    first = {first_leader(survey, desired)}
+    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung, planned, first)
     # A rollback may cure a voter that keeps crashing, and needs no guard if that is down at its turn.
     crashing = _crashing_nodes(diagnosis) if survey.is_rollback else set()
     return {name: [reason] for name, reason in needed.items() if name in names and name not in crashing}

@@ -24,7 +24,7 @@ def revert_options(state: RunState, name: str, last: Wave) -> ServiceOptions:
     options.update({"unless_responding": False, "reset_leader": name == state.plan["successor"]})
     # The jobs in the plan were those of the process before the restart.
     options.update({"urgent": True, "assumed_jobs": [], "leader_change": None, "fallback_hosts_file": None})
-    options["voters_needed"] = state.plan["voters_needed"]
+    options["voters_needed"] = options["voters_needed"] or state.plan["voters_needed"]
     return {**options, "service_files": {}, "watchdogs": "leave" if options["watchdogs"] == "leave" else "pause"}
 
 

@@ -137,7 +137,10 @@ class TaskMemory:
             entries.append(Entry(task=task, hosts_file=self.hosts_file, pid=pid, process=_process(pid)))
 
     def _left_by(self, run: ReportedRun) -> OpenTask | None:
-        return _open_tasks.left_by(run, self.managed, self._commit_of(run))
+        task = _open_tasks.left_by(run, self.managed, self._commit_of(run))
+        # A rollback would skip these nodes again.
+        futile = self.state.plan.get("second_leaders", ())
+        return task and _open_tasks.with_nodes(task, [name for name in task["nodes"] if name not in futile])
 
     def _commit_of(self, run: ReportedRun) -> str:
         """Return the commit that an update brings, or that of the update which a rollback undoes."""

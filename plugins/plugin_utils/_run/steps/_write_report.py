@@ -262,7 +262,7 @@ def _reasons_to_fail(report: Report, run_plan: RunPlan) -> list[str]:
     run = report["run"]
     if run["diagnose_only"] or run["check_mode"]:
         return report["problems"] if run_plan.get("failed") else []
-    if _request.of(run).task not in TASKS:
+    if _request.of(run).task not in TASKS and _result.status(report) != "done":
         return report["problems"]
     return [] if _result.status(report) == "done" else [_result.sentence(report), *report["problems"]]
 

@@ -108,6 +108,7 @@ def test_every_continuation_keeps_the_typed_options_and_names_the_secret_ones(ru
 
 
 WORKER, OTHER = cases.names(8)[6:]
+RESTART = {"task": "restart", "nodes": [WORKER]}
 UPDATE, KEEP = {"task": "update"}, "-e p2p_busy=keep_trainings"
 
 
@@ -238,9 +239,16 @@ def test_a_refusal_is_followed_neither_by_its_own_command_nor_by_general_advice(
     [({}, True), ({"UNPROTECTED": OTHER}, True), ({"DISK_LOW.full": OTHER}, False), ({"MAINTENANCE": WORKER}, False)],
 )
 def test_an_unfinished_task_follows_severe_findings_and_needs_a_node_to_work_on(causes, is_offered):
-    task = {"run": "r0", "started": "", "request": UPDATE, "nodes": [WORKER], "commit": "", "secret_options": ["token"]}
+    task = {
+        "run": "r0",
+        "started": "",
+        "request": RESTART,
+        "nodes": [WORKER],
+        "commit": "",
+        "secret_options": ["token"],
+    }
     step = step_with(causes, diagnose_only=True, open_tasks=[task])
-    assert (step.command == f"{PLAYBOOK}update" and "Add your -e token again" in step.why) is is_offered
+    assert (step.command == f"{PLAYBOOK}restart -l {WORKER}" and "Add your -e token again" in step.why) is is_offered
 
 
 def test_a_standing_finding_does_not_hold_up_an_update_after_its_trial():

@@ -274,10 +274,9 @@ def test_the_rollback_of_an_earlier_failover_is_refused_while_a_third_node_leads
 
 
 @pytest.mark.parametrize("backup", [hosts(MAC), hosts(NEW), None], ids=["before the edit", "with the edit", "none"])
-@pytest.mark.parametrize("undoes_all_runs", [False, True])
-def test_a_rollback_only_hands_back_to_a_mac_that_leads(backup, undoes_all_runs):
+def test_a_rollback_only_hands_back_to_a_mac_that_leads(backup):
     def roll_back(cluster):
-        return cluster.judge(NEW, previews=FAILOVER_FROM_MAC, hosts_backup=backup, undoes_all_runs=undoes_all_runs)
+        return cluster.judge(NEW, previews=FAILOVER_FROM_MAC, hosts_backup=backup)
 
     judgement = roll_back(led_by(NEW))
     assert_refused(judgement, "does not respond")
@@ -302,23 +301,21 @@ def test_a_workers_old_hosts_file_does_not_bring_a_former_leader_back(on_worker)
     assert judgement["nodes"][WORKER]["back"]["hosts_file"]["preferred_leader"] == NEW
 
 
-def test_a_returned_former_leader_only_leads_again_if_all_runs_are_undone():
-    previews = {OLD: preview(OLD, True, agreed=False)}
-    judgement = led_by(NEW).judge(NEW, previews=previews)
-    assert judgement["touched"] == [] and f"-l {OLD} -e p2p_run=0" in judgement["refused"][OLD][0]
-    judgement = led_by(NEW).judge(NEW, previews=previews, undoes_all_runs=True)
-    assert judgement["waves"] == [[OLD]] and list(judgement["second_leaders"]) == [OLD]
+def test_a_rollback_skips_a_returned_former_leader():
+    judgement = led_by(NEW).judge(NEW, previews={OLD: preview(OLD, True, agreed=False)})
+    assert judgement["touched"] == []
+    assert "makes a second leader" in judgement["refused"][OLD][0]
 
 
 @pytest.mark.parametrize("generation", [None, "older"])
-def test_raft_only_returns_with_a_nodes_original_startup(generation):
+def test_no_rollback_enables_raft_again(generation):
     cluster = Cluster()
     cluster[NEW]["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "false"})
     cluster[NEW]["written"]["environment"] = {RAFT: "false"}
     variables = {VARIABLE: ""} if generation else None
     judgement = cluster.judge(previews={NEW: preview(MAC, False, generation, agreed=False, variables=variables)})
-    assert list(judgement["refused" if generation else "second_leaders"]) == [NEW]
-    assert judgement["touched"] == ([] if generation else [NEW])
+    assert list(judgement["refused"]) == [NEW]
+    assert judgement["touched"] == []
 
 
 def restored_on(judgement, outcomes=None):

@@ -87,21 +87,26 @@ def test_a_leader_that_is_down_does_not_wait_for_the_workers(observed):
     assert order_of(judge(down(observed, LEADER), TEXT, settings={"task": "restart"}))[0] == LEADER
 
 
-def test_the_proposed_failover_needs_no_restart_of_a_voter(observed):
+def test_the_proposed_failover_makes_a_remaining_voter_the_leader(observed):
     observed = gone(observed, LEADER)
     observed[VOTER]["observation"]["not_listening"] = [LEADER]
     playbook, _option, standby = command(judge(observed, TEXT)).partition(" -e p2p_leader=")
-    assert playbook == STABILIZE and standby not in VOTERS
+    assert playbook == STABILIZE and standby in (VOTER, THIRD)
     assert judge(observed, TEXT, settings={"p2p_leader": standby})["waves"] == [[standby]]
 
 
 @pytest.mark.parametrize("keeps_crashing", [False, True])
-def test_a_failover_to_a_needed_voter_is_refused_before_any_change(observed, keeps_crashing):
+def test_a_failover_to_the_last_voter_is_refused_before_any_change(observed, keeps_crashing):
     if keeps_crashing:
         crashing(_inputs.observations(observed), VOTER, [71, 50, 35, 20])
-    judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": VOTER})
+    judgement = judge(gone(gone(observed, LEADER), THIRD), TEXT, settings={"p2p_leader": VOTER})
     assert not judgement["act"] and judgement["preferred_leader"] is None
     assert f"too few voters would be up during its restart, without {LEADER}" in judgement["refusals"][0]
+
+
+def test_a_leader_that_works_is_not_replaced_at_the_cost_of_quorum(observed):
+    judgement = judge(gone(observed, THIRD), TEXT, settings={"p2p_leader": VOTER})
+    assert f"too few voters would be up during its restart, without {THIRD}" in judgement["refusals"][0]
 
 
 def test_workers_still_restart(observed):
