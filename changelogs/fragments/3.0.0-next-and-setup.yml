@@ -11,9 +11,15 @@ breaking_changes:
   - >-
     ``rollback`` skips a node whose earlier files would make it a second leader, also with ``p2p_run=0``. Make the edit
     that ``next`` names, and run it again.
+  - >-
+    A run that changes nodes is refused if a ``p2p_*`` setting of the run differs between nodes. Move it from
+    ``host_vars`` to ``group_vars/p2p.yml``.
 bugfixes:
   - >-
     The reminder of an unfinished task could move all nodes back to an old commit, or finish a removal that was cancelled
     before any change. It now needs a change, only covers the remaining nodes, and ends with a newer commit or after a week.
   - >-
     A failover to a voter works if the dead leader is one of three voters, and is ``done`` when the new leader leads.
+  - >-
+    The daily message lists the alerts that have cost no GPU hours. A broken pipe no longer hides an offline controller,
+    an empty machine causes no ``TOKEN_MISMATCH``, and a stopped Mac is not listed as a worker.

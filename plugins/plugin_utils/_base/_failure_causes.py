@@ -231,8 +231,10 @@ KNOWN_CAUSES = (
     ),
     _ssh_cause(
         r"broken pipe",
-        "the node's Python exited before it had read the module",
-        f"If it is Python 2, set ansible_python_interpreter to Python {MINIMUM_PYTHON_TEXT} or later.",
+        "ssh exited before it had sent the module",
+        "Check this machine's network, then run again. If only this node keeps failing, check that its Python is "
+        f"{MINIMUM_PYTHON_TEXT} or later.",
+        node_responded=False,
     ),
     _ssh_cause(
         r"banner exchange",

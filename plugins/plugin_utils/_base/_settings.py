@@ -392,13 +392,20 @@ def find_misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dic
 
 
 def inconsistent_settings(run_options: t.Iterable[str], variables: t.Mapping[str, RawVariables]) -> list[str]:
-    """Return the options of a run that differ between hosts, for example because only one group's file sets them."""
-    return [
-        name
-        for name in run_options
-        if name != "p2p_maintenance"
-        and len({repr(to_builtin(host_variables.get(name))) for host_variables in variables.values()}) > 1
-    ]
+    """Return a message for each option of a run that differs between hosts, as if one host's file sets it."""
+    messages = []
+    for name in (name for name in run_options if name not in ("p2p_maintenance", "p2p_leader")):
+        hosts_by_value: dict[str, list[str]] = {}
+        for host, scope in variables.items():
+            hosts_by_value.setdefault(repr(to_builtin(scope.get(name))), []).append(host)
+        _most, *others = sorted(hosts_by_value.values(), key=len, reverse=True) or [[]]
+        if others:
+            hosts = _text.join_names([host for group in others for host in group], 3)
+            messages.append(
+                f"{name} applies to the whole run, but has another value for {hosts} than for the other nodes. "
+                "Remove it from host_vars and other groups' files, and set it in group_vars/p2p.yml or with -e."
+            )
+    return messages
 
 
 class HostSettingsProblems(t.NamedTuple):

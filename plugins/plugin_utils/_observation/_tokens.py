@@ -6,7 +6,7 @@
 import collections
 import typing as t
 
-from ._facts import Observations
+from ._facts import Observations, has_orchestrator
 
 NO_TOKEN = "none"
 # The node requires a token, but its value is not known. A token is never sent to another machine to compare it.
@@ -21,6 +21,9 @@ def tokens_in_use(observations: Observations, skipped: t.Container[str] = ()) ->
         for name, is_required in observation["requires_token"].items()
     }
     for name, observation in observations.items():
+        if not (has_orchestrator(observation) or observation["running"]["pid"]):
+            # An empty machine gets the token with its installation.
+            continue
         token = observation["token"]
         tokens[name] = token["fingerprint"] or (SOME_TOKEN if token["configured"] else NO_TOKEN)
     return {name: token for name, token in tokens.items() if name not in skipped}

@@ -11,7 +11,7 @@ from ._types import ClusterSnapshot, Coverage, NodeSummary
 HEADER = ("NODE", "ROLE", "STATE", "UP FOR", "JOBS", "GPU", "DISK", "CODE")
 # In a larger cluster, only the nodes that need attention are listed.
 MAX_NODES = 30
-_ROLES = ("leader", "voter", "worker")
+_ROLES = ("leader", "voter", "worker", "-")
 _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 
 
@@ -36,7 +36,10 @@ def rows_by_node(snapshot: ClusterSnapshot, coverage: Coverage) -> dict[str, tup
     rows = {}
     for name, node in snapshot["nodes"].items():
         is_seen = name not in coverage["unchecked"] and name not in coverage["partly_checked"]
-        rows[name] = _row(name, node, snapshot, "FAULT" if name in troubled else "ok" if is_seen else "unchecked")
+        # Only an unmanaged machine counts as seen without a check. Nothing shows its role while it is stopped.
+        is_stopped_mac = is_seen and not ("vitals" in node or node["connected"] or node.get("responds"))
+        state = "FAULT" if name in troubled else "ok" if is_seen else "unchecked"
+        rows[name] = _row(name, node, snapshot, state, is_stopped_mac)
     return dict(sorted(rows.items(), key=lambda item: (_ROLES.index(item[1][1]), _text.natural_key(item[0]))))
 
 
@@ -51,9 +54,12 @@ def state_of(node: NodeSummary) -> str | None:
     return "UNKNOWN" if status == "unknown" else None
 
 
-def _row(name: str, node: NodeSummary, snapshot: ClusterSnapshot, state_if_connected: str) -> tuple[str, ...]:
+def _row(
+    name: str, node: NodeSummary, snapshot: ClusterSnapshot, state_if_connected: str, is_stopped_mac: bool
+) -> tuple[str, ...]:
     is_leader = node.get("acts_as_leader") or name == snapshot["leader"]
-    role = "leader" if is_leader else "voter" if node.get("voter") else "worker"
+    is_leader = is_leader or any(finding.get("dead_leader") == name for finding in snapshot["findings"])
+    role = "leader" if is_leader else "voter" if node.get("voter") else "-" if is_stopped_mac else "worker"
     is_skipped = not Trait.SKIPPED.codes.isdisjoint(node["findings"])
     is_missing = "NO_ORCHESTRATOR" in node["findings"] and not node["connected"]
     state = "skipped" if is_skipped and not is_missing else state_of(node) or state_if_connected

@@ -6,6 +6,8 @@
 import itertools
 import typing as t
 
+from ansible.module_utils.secrets import mask_secrets
+
 from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
@@ -130,7 +132,9 @@ def installations(run_plan: RunPlan) -> list[str]:
     for name, work in run_plan["nodes"].items():
         if item := work.get("installation"):
             note = ", without the credential in the other nodes' URL" if item["omits_credential"] else ""
-            texts.append((name, f"RingRift {item['revision'][:12]} from {item['repository']}{note}"))
+            # Ansible hides every text that comes from a vault.
+            repository = mask_secrets(item["repository"], mask_placeholder="the repository in your vault")
+            texts.append((name, f"RingRift {item['revision'][:12]} from {repository}{note}"))
     return [
         f"install  {_text.compact_names(names)}: {_text.one_line(text)}"
         for names, text in _console.group_by_text(texts)

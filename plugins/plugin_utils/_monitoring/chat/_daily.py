@@ -42,7 +42,7 @@ def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequenc
     # A problem that the last check has found may still last.
     over = (episode for episode in episodes if episode.checks[-1] is not checks[-1])
     brief = _brief([episode for episode in over if not episode.has_lasted], snapshot)
-    account = [_markup.prose(line, LINE_LENGTH) for line in (*_account(checks), *brief)]
+    account = [_markup.prose(line, LINE_LENGTH) for line in (*_account(checks), *_alerted(episodes, checks), *brief)]
     watched = [episode for episode in episodes if episode.has_lasted and _is_medium_cause(episode)]
     watched = [episode for episode in watched if not _is_settled(episode, summarized or now)]
     for figures in FIGURES_PER_CAUSE:
@@ -115,6 +115,27 @@ def _episodes(checks: t.Sequence[Check]) -> t.Iterator[Episode]:
                 gone_in = next((check for check in checks[numbers[-1] :] if key not in check.problems), None)
                 ended_at = gap_starts.get(gone_in.time, gone_in.time) if gone_in else None
                 yield Episode(key, [checks[number] for number in numbers], gone_in, ended_at, has_lasted)
+
+
+def _alerted(episodes: t.Iterable[Episode], checks: t.Sequence[Check]) -> list[str]:
+    """Return a line about the severe problems that have lasted and are over, unless lost GPU hours show them."""
+    lost = _hours.gpu_hours(_hours.periods(checks, checks[-1].time - DAY)).lost
+    shown = {
+        key for (node, cause), hours in lost.items() if format_hours(hours) != "0" for key in (f"{cause} {node}", cause)
+    }
+    seconds: dict[str, dict[str, float]] = {}
+    for episode in episodes:
+        problems = (check.problems[episode.key] for check in episode.checks)
+        is_cause = any(problem["status"] == "severe" and not problem["is_symptom"] for problem in problems)
+        if is_cause and episode.has_lasted and episode.ended_at and episode.key not in shown:
+            cause, _space, node = episode.key.partition(" ")
+            by_node = seconds.setdefault(cause, {})
+            by_node[node] = by_node.get(node, 0.0) + episode.ended_at - episode.checks[0].time
+    parts = []
+    for cause, by_node in seconds.items():
+        length = f"{'up to ' if len(by_node) > 1 else ''}{_hours.duration(max(by_node.values()))}"
+        parts.append(f"{cause}{f' on {who}' if (who := names(by_node)) else ''}, for {length}")
+    return [f"Alerted: {'; '.join(parts)}."] if parts else []
 
 
 def _is_settled(episode: Episode, summarized: float) -> bool:

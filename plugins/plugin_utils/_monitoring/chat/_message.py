@@ -111,7 +111,7 @@ class Message(t.NamedTuple):
         report = self.report
         if report is None or _snapshot.checked_none(report["after"]):
             return []
-        # The record also has the GPUs of nodes that are down. Its working GPUs omit those whose results are lost.
+        # The record also has the GPUs of nodes that are down. The working ones are counted as on the screen.
         present = {
             name: item[-1] for name, item in _hours.periods(self.checks).items() if name in self.checks[-1].nodes
         }

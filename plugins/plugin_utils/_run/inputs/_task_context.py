@@ -20,7 +20,7 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _providers, _regular_file, _settings
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
-from ..._base._request import Playbook
+from ..._base._request import Playbook, Request
 from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings
 from ..._base._task_results import ObserveResult
 from ..._diagnosis.leader import _unmanaged
@@ -29,6 +29,7 @@ from ..._hosts_file._types import Cluster
 from ..._monitoring import _alerts, _notify, _webhook
 from ..._node_files import _role_options
 from ..._report import _mutes, _plan_file, _report_files
+from ..._report._request import READ_ONLY_PLAYBOOKS
 from ..._report._run_types import RunPlan, RunSetup
 from ..._report._types import Report, SavedPlan
 from .._state import RunState
@@ -113,6 +114,11 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
         errors += without_effect
     else:
         warnings += without_effect
+    # A node outside the limit may have the setting, such as a pause.
+    others = [name for name in (task_vars.get("groups") or {}).get("p2p", ()) if name not in variables_by_host]
+    everywhere = {**variables_by_host, **{name: task_vars["hostvars"].raw_get(name) for name in others}}
+    inconsistent = _settings.inconsistent_settings(options, everywhere)
+    (errors if _changes_nodes(task, task_vars) else warnings).extend(inconsistent)
     for warning in [*warnings, *typed_warnings]:
         display.warning(_command_line.respelled(warning))
     for argument in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[1]:
@@ -122,11 +128,6 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
             # It may be the webhook URL, which is a secret.
             label = "an address" if "://" in argument else argument
             display.warning(f"-e {label} is ignored, because it does not assign a value to a variable")
-    for name in _settings.inconsistent_settings([name for name in options if name != "p2p_leader"], variables_by_host):
-        display.warning(
-            f"{name} applies to the whole run, but differs between hosts. The value of "
-            f"{task_vars['inventory_hostname']} is used. Set it for all hosts, or with -e."
-        )
     run_settings["p2p_use_tags"] = _use_of_tags(action, task_vars, run_settings["p2p_use_tags"])
     repairs = _tags.chosen_repairs(*_tags.Tags.of(task_vars).for_repairs(run_settings["p2p_use_tags"]))
     run_settings = _task_settings.with_task(run_settings, task, _command_line.can_be_repeated())
@@ -152,6 +153,14 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     for warning in [*mute_warnings, *unmatched]:
         display.warning(warning)
     return run_settings
+
+
+def _changes_nodes(task: Playbook, task_vars: Variables) -> bool:
+    """Return whether the run may change the files or the processes of nodes."""
+    harmless = {*READ_ONLY_PLAYBOOKS, "schedule", "pause", "resume", "fetch_hosts_file"}
+    playbooks = set(_invocation.playbook_names())
+    is_check = task_vars.get("ansible_check_mode") or Request(task).only_diagnoses
+    return not (is_check or (playbooks and playbooks <= harmless))
 
 
 def _removed_options(action: ActionBase, scopes: t.Sequence[RawVariables], reported: t.Container[str]) -> list[str]:

@@ -198,7 +198,8 @@ def test_settings_of_all_hosts_are_validated_and_reported_together():
     }
     faults, warnings = _settings.validate_host_variables(run, nodes, variables, {"p2p_timeot": 60})
     assert len(faults) == 3 and not warnings
-    assert _settings.inconsistent_settings(run, variables) == ["p2p_window"]
+    (message,) = _settings.inconsistent_settings(run, variables)
+    assert message.startswith("p2p_window applies to the whole run, but has another value for a than")
     for words in ("'eight'", "Did you mean orchestrator_restart?", "Did you mean p2p_timeout?"):
         assert any(words in fault for fault in faults), words
     assert any(fault.endswith("(set for b, c)") for fault in faults)

@@ -175,3 +175,11 @@ def test_a_daily_message_that_does_not_fit_beside_an_alert_comes_with_the_next_c
     check.now += 23 * 3600
     texts = [check(*findings, gpus=BUSY) for _check in range(3)]
     assert [("🔴" in text, "Last 24 h" in text) for text in texts] == [(False, False), (True, False), (False, True)]
+
+
+def test_a_severe_problem_that_has_cost_no_gpu_hours_is_listed(check):
+    assert f"Alerted: DISK_LOW.full on {A}, for 10 h." in daily_after(check, 20, finding("DISK_LOW.full", A))
+
+
+def test_a_problem_that_has_cost_gpu_hours_is_listed_once(check):
+    assert "".join(daily_after(check, 6, *down(B), finding("STALE_LOCK", B))).count("STALE_LOCK") == 1
