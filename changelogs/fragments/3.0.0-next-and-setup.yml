@@ -14,6 +14,12 @@ breaking_changes:
   - >-
     A run that changes nodes is refused if a ``p2p_*`` setting of the run differs between nodes. Move it from
     ``host_vars`` to ``group_vars/p2p.yml``.
+  - >-
+    ``setup`` restarts the nodes whose trainings a crash would still kill, disables their watchdogs, and switches off
+    RingRift's remote healers. To keep these, set ``orchestrator_disable_rivals: false`` or
+    ``orchestrator_remote_healers: true``. To restart nothing, run ``protect``.
+  - >-
+    A cluster with ``PORT_OPEN`` or ``LEADER_NOT_VOTER`` is ``degraded``. Follow ``next``, or mute the finding.
 bugfixes:
   - >-
     The reminder of an unfinished task could move all nodes back to an old commit, or finish a removal that was cancelled

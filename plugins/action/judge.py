@@ -44,7 +44,7 @@ from ..plugin_utils._run.inputs import (
     _task_context,
     _voter_hosts_files,
 )
-from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_plan
+from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_healers, _mac_plan
 
 OPTIONS = {"observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK}}
 
@@ -156,7 +156,8 @@ class _Check:
         """Return the run plan of a repair."""
         self._refuse_after_other_change()
         run_plan, lines = self._with_plan(self._evaluate(self._common_inputs()))
-        return run_plan, lines + _mac_lines(run_plan)
+        healers = [f"disable  {edit.description}" for edit in _mac_healers.edits(self.state, run_plan)]
+        return run_plan, lines + _mac_lines(run_plan) + healers
 
     def _refuse_after_other_change(self) -> None:
         """Raise RunError if this run continues an update, and a node has lost its commit since."""
@@ -332,6 +333,7 @@ class _Check:
             ),
             *_plan_text.commit_changes(run_plan, _inputs.observations(self.observed)),
             *_plan_text.installations(run_plan),
+            *_plan_text.switched_off(run_plan, _inputs.observations(self.observed)),
             *_plan_text.held_nodes(run_plan),
             *_plan_text.unprotectable_nodes(run_plan),
             *_plan_text.dropped_settings(run_plan),

@@ -7,7 +7,7 @@ import typing as t
 
 from ...module_utils._ringrift.launch import ISOLATION_VARIABLE, MAX_FAILURES_VARIABLE, RECOVERY_INTERVAL_VARIABLE
 from .._base._command import Command
-from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, RESTART_NODE, STABILIZE_NODE, Entry, node_command
+from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, RESTART_NODE, SETUP, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
     "DUPLICATE_PROCESS", "START_CONFLICT.several", "START_CONFLICT.ignored_edit", "NOT_ENABLED",
@@ -52,7 +52,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "Another watchdog restarts or kills the orchestrator",
         "If `stabilize` restarts the node, it pauses the watchdog, or replaces it if it runs the orchestrator. To "
-        "disable it permanently, remove it or set `orchestrator_disable_rivals`, which can cause a restart.",
+        "disable it permanently, run `setup` or set `orchestrator_disable_rivals`, which can cause a restart.",
         "Runs leave a watchdog on which jobs depend.",
         repair="configure",
         first=STABILIZE_NODE.with_variables(orchestrator_disable_rivals="true"),
@@ -83,9 +83,9 @@ CAUSES: dict[Cause, Entry] = {
     "REMOTE_HEALER.switched_on": Entry(
         "low",
         "The leader can restart other orchestrators over SSH, even during a run",
-        "Set `orchestrator_remote_healers: false` in group_vars, and run `protect`. Nothing restarts; it takes effect "
-        "when the leader next starts.",
-        first=PROTECT.with_variables(orchestrator_remote_healers="false"),
+        "`setup` switches off the two healers that have a switch, unless you set `orchestrator_remote_healers: true`. "
+        "It restarts the leader for that.",
+        first=SETUP,
     ),
     "REMOTE_HEALER.no_switch": Entry(
         "info",

@@ -28,12 +28,17 @@ def requested_changes(node: DesiredNode) -> list[str]:
     return changes + (["settings"] if generation != node.generation["generation"] else [])
 
 
+def healers_to_switch_off(node: DesiredNode) -> list[str]:
+    """Return the switches of the remote healers that the node's files turn off. Only a leader has any."""
+    variables = node.environment()
+    return [name for name in HEALER_SWITCHES if variables.get(name) == "0" and name not in node.settings["environment"]]
+
+
 def lacks_healer_switches(node: DesiredNode) -> bool:
-    """Return whether the node's managed files don't switch the remote healers off yet, although they should."""
-    written = node.observation["written"]
-    switches = node.environment().keys() & HEALER_SWITCHES
-    lacks_any = any(not written["environment"].get(name) for name in switches)
-    return bool(written["generation"]) and not node.settings["remote_healers"] and lacks_any
+    """Return whether the node's managed files don't switch the remote healers as they should."""
+    written, variables = node.observation["written"], node.environment()
+    differs = any((written["environment"].get(name) or None) != variables.get(name) for name in HEALER_SWITCHES)
+    return bool(written["generation"] and node.plan["coordinator"]) and differs
 
 
 def files_may_wait(node: DesiredNode) -> bool:

@@ -116,7 +116,7 @@ class RoleOptions(t.TypedDict):
     firewall_sources: list[str]
     stale_lock_paths: list[str]
     restart: bool
-    disable_rivals: bool
+    disable_rivals: bool | None
 
 
 class NodeSettings(RoleOptions):

@@ -34,6 +34,12 @@ def for_group(group: FindingGroup) -> NextStep:
     return NextStep(f"{group['cause_name']}{where}: {_text.one_line(group['remedy'])}", group["first"], group["waits"])
 
 
+def for_standing_risk(group: FindingGroup) -> NextStep:
+    """Return the remedy of a risk. A preview would show nothing before the operator's edit, so it is left out."""
+    step = for_group(group)
+    return step if step.command.changes_something else step._replace(command=NO_COMMAND)
+
+
 def for_run(step: NextStep, report: Report) -> NextStep:
     """Return a step as the run prints it."""
     run, step = report["run"], _with_keep_trainings(step, report)
@@ -102,9 +108,11 @@ def _selfplay_in_the_way(request: Request, report: Report) -> list[str]:
     nodes = report["run"].get("selfplay", [])
     if request.nodes and report["after"]["nodes"].keys() >= set(request.nodes):
         nodes = [name for name in nodes if name in request.nodes]
-    only_repairs = request.task == "stabilize" or (request.task == "setup" and not request.nodes)
-    if not only_repairs or "orchestrator_disable_rivals" in dict(request.variables):
+    if request.task not in ("stabilize", "setup") or "orchestrator_disable_rivals" in dict(request.variables):
         return nodes
+    if request.task == "setup":
+        states = report["after"]["nodes"]
+        return [name for name in nodes if name in report["work"]["restart"] or not states[name].get("under_keeper")]
     return [name for name in nodes if name in report["work"]["restart"] or name == request.leader]
 
 

@@ -154,6 +154,8 @@ def sentence_of(group: _report.FindingGroup) -> str:
 def _without_severe_facts(report: Report) -> str:
     after, verdict = report["after"], _verdict.of_report(report)
     if verdict == "degraded":
+        if not _verdict.has_faults(report):
+            return _text.one_line(f"The cluster works, but is at risk. {_verdict.standing_risks(after)[0]['summary']}.")
         if report["reached"] and _verdict.has_no_usable_gpu(after):
             return "The nodes are connected, but the check found no usable GPU."
         unmet = {finding["cause_name"] for finding in after["findings"] if finding.get("problem")}

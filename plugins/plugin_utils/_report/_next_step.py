@@ -212,6 +212,7 @@ _AFTER_SUCCESS = (
         ),
     ),
     Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
+    Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     Step(lambda _: True, lambda _: _NOTHING),
 )
 

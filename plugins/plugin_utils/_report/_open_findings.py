@@ -10,12 +10,11 @@ from .._findings._catalogue import SEVERE, Cause, Code, Trait
 from ._report import FindingGroup, grouped, has_work
 from ._snapshot import quorum_status
 from ._types import Report
+from ._verdict import STANDING_RISKS
 
 # Repairs that need no node to be configured or restarted.
 _REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader", "models")
 _SPLIT: tuple[Code, ...] = ("LEADER_DISAGREEMENT", "LEADER_FORCED", "LEADER_UNMANAGED")
-# These explain no missing node and block no repair, so they never displace the step for one.
-STANDING_RISKS: tuple[Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN")
 
 
 class OpenFindings:
@@ -38,6 +37,7 @@ class OpenFindings:
         manual = [group for group in self.groups if not group["repair"] and group["code"] not in STANDING_RISKS]
         self.manual = [group for group in manual if group["severity"] not in ("low", "info")]
         self.severe = [group for group in self.manual if group["severity"] in SEVERE]
+        self.risks = [group for group in self.groups if group["code"] in STANDING_RISKS]
         self.refused_work = next((group for group in self.manual if group["cause_name"] == "NO_WORK.refused"), None)
         self.protected_in_place = self.of_causes("UNPROTECTED.no_keeper")
         self.protected_by_run = [group for group in self.of_code("UNPROTECTED") if group not in self.protected_in_place]

@@ -134,7 +134,9 @@ def is_fulfilled(task: OpenTask, observation: Observation, checked_at: float) ->
         started_at = observation["running"]["started_at"]
         return started_at is not None and observation["time"] - started_at < _age(task, checked_at)
     if kind in _PROTECT:
-        return _protection.is_protected(observation) is True
+        return bool(
+            _protection.is_protected(observation) and (kind == "protect" or observation["service"]["under_keeper"])
+        )
     if kind == "update":
         runs = bool(_facts.orchestrator_processes(observation))
         return runs and commits == {task["commit"]} and not software["stale_files"]

@@ -141,6 +141,17 @@ def installations(run_plan: RunPlan) -> list[str]:
     ]
 
 
+def switched_off(run_plan: RunPlan, observations: Observations) -> list[str]:
+    """List the remote healers and the watchdogs that the run switches off."""
+    texts = [(name, "the remote healers that have a switch") for name in run_plan.get("without_healers", ())]
+    for name, work in run_plan["nodes"].items():
+        watchdogs = observations[name]["rivals"] if work["rivals"] == "disable" else ()
+        active = (item for item in watchdogs if item["active"] and item["location"] not in work["leave"])
+        texts += [(name, f"the watchdog {item['kind']} {item['name']}") for item in active]
+    groups = _console.group_by_text(texts)
+    return [f"disable  {_text.compact_names(names)}: {_text.one_line(text)}" for names, text in groups]
+
+
 def held_nodes(run_plan: RunPlan) -> list[str]:
     """List the nodes that don't get the commit of an update yet."""
     held = run_plan.get("trial", {}).get("held", {})

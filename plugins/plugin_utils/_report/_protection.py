@@ -8,7 +8,7 @@ from .._base import _text
 from ._types import ClusterSnapshot
 
 # These probes show whether the keeper runs the orchestrator.
-_KEEPER_PROBES: set[ProbeName] = {"processes", "service", "starts"}
+KEEPER_PROBES: set[ProbeName] = {"processes", "service", "starts"}
 
 
 def count(snapshot: ClusterSnapshot) -> tuple[int, int]:
@@ -24,7 +24,7 @@ def lines(snapshot: ClusterSnapshot) -> list[str]:
     for name, node in snapshot["nodes"].items():
         if not node.get("protected"):
             continue
-        if _KEEPER_PROBES.intersection(node.get("failed_probes", ())):
+        if KEEPER_PROBES.intersection(node.get("failed_probes", ())):
             unknown.append(name)
         # The reports of earlier releases only have `keeps_jobs`.
         elif not (node.get("under_keeper") or node.get("keeps_jobs")):

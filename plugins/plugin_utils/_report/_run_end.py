@@ -12,7 +12,7 @@ from .._base._settings import TASKS
 from .._findings._catalogue import SEVERE
 from . import _advice, _open_tasks, _request, _result, _verdict
 from ._advice import NextStep
-from ._open_findings import STANDING_RISKS, OpenFindings
+from ._open_findings import OpenFindings
 from ._report import FindingGroup
 from ._snapshot import checked_none, missing_nodes
 from ._types import OpenTask, RemainingReason, Report
@@ -131,7 +131,8 @@ class RunEnd:
         """The tasks of earlier runs, once this run's own request and all severe findings are dealt with."""
         is_busy = self.status in ("refused", "failed") or self.remaining() or self._has_other_nodes
         has_severe = any(
-            group["severity"] in SEVERE and group["code"] not in STANDING_RISKS for group in self.findings.groups
+            group["severity"] in SEVERE and group["code"] not in _verdict.STANDING_RISKS
+            for group in self.findings.groups
         )
         if is_busy or has_severe or self.run.get("refused") or not self.after["leader_agreed"]:
             return []
@@ -161,7 +162,7 @@ class RunEnd:
     @property
     def degrading_finding(self) -> FindingGroup | None:
         """The first finding that needs the operator. Minor ones wait, unless only they explain the verdict."""
-        if not (self.missing or _verdict.of_report(self.report) == "degraded"):
+        if not (self.missing or _verdict.has_faults(self.report)):
             return None
         # A node that is down is also a dead seed, although its address is right.
         return next(

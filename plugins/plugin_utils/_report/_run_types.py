@@ -400,6 +400,9 @@ class OptionalPart(t.TypedDict, total=False):
     commits: dict[str, str]
     # Why nodes that have other work, and so are not skipped, don't get the keeper.
     unprotectable: dict[str, list[str]]
+    # In a set-up: the operator keeps the remote healers, and the nodes whose new files switch them off.
+    keeps_healers: bool
+    without_healers: list[str]
     # The nodes that a rollback would make a second leader, each with the edit that prevents that.
     second_leaders: dict[str, str]
     # What the operator has to do about a refusal. It is None if no single step resolves it.

@@ -10,13 +10,16 @@ import typing as t
 
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
-from .._findings._catalogue import OUTAGE_SYMPTOMS, Trait
+from .._findings._catalogue import OUTAGE_SYMPTOMS, Code, Trait
 from . import _gpus, _history, _resolution, _snapshot
-from ._types import ClusterSnapshot, Coverage, FindingHistory, Report, UncheckedReason, Verdict
+from ._types import ClusterSnapshot, Coverage, FindingHistory, Report, ReportedFinding, UncheckedReason, Verdict
 from .record import _last_day, _record
 
 # The most nodes, and the most findings, that a sentence lists.
 MAX_NAMES = 3
+# A cluster with one of these is not healthy. But they explain no missing node and block no repair, so they never
+# displace the step for one.
+STANDING_RISKS: tuple[Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN")
 
 
 def of_report(report: Report) -> Verdict:
@@ -24,7 +27,16 @@ def of_report(report: Report) -> Verdict:
     after = report["after"]
     if _snapshot.checked_none(after) or not after.get("evaluated", True):
         return "unknown"
-    is_degraded = (
+    if has_faults(report) or standing_risks(after):
+        return "degraded"
+    is_confirmed = after["quorum"]["ok"] and after["leader_agreed"] and not after.get("unknown")
+    return "healthy" if is_confirmed and coverage_of(report)["complete"] else "partial"
+
+
+def has_faults(report: Report) -> bool:
+    """Return whether something does not work now."""
+    after = report["after"]
+    return bool(
         any(map(_history.is_severe, after["findings"]))
         or _snapshot.disconnected(after)
         or _snapshot.quorum_status(after) == "failed"
@@ -32,10 +44,11 @@ def of_report(report: Report) -> Verdict:
         or needs_repairs(report)
         or has_no_usable_gpu(after)
     )
-    if is_degraded:
-        return "degraded"
-    is_confirmed = after["quorum"]["ok"] and after["leader_agreed"] and not after.get("unknown")
-    return "healthy" if is_confirmed and coverage_of(report)["complete"] else "partial"
+
+
+def standing_risks(snapshot: ClusterSnapshot) -> list[ReportedFinding]:
+    """Return the findings that keep a working cluster from being healthy, unless the operator has muted them."""
+    return [item for item in snapshot["findings"] if item["code"] in STANDING_RISKS and not item.get("muted")]
 
 
 def needs_repairs(report: Report) -> bool:

@@ -34,11 +34,11 @@ orchestrator_keep_generations: 5
 orchestrator_firewall: false
 orchestrator_firewall_sources: []
 orchestrator_hang_seconds: 180
-orchestrator_remote_healers: true
+orchestrator_remote_healers: false
 orchestrator_stale_lock_paths: []
 # Whether a node that was forced to be leader, and is not the preferred one, is made to forget it, under the guard.
 orchestrator_reset_leader: false
 # Whether the orchestrator is restarted where that is needed.
 orchestrator_restart: true
 # Whether what else manages the orchestrator is disabled for good, instead of for the run.
-orchestrator_disable_rivals: false
+orchestrator_disable_rivals: null

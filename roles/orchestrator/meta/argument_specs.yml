@@ -212,11 +212,11 @@ argument_specs:
         version_added: 1.4.0
       orchestrator_remote_healers:
         description:
-          - V(false) switches off two of the loops with which RingRift's leader restarts other nodes over SSH. It is
-            only written on a managed node that leads or takes over, restarts nothing, and takes effect at that node's
-            next start.
+          - V(true) keeps the two loops with which RingRift's leader restarts other nodes over SSH, without a check of
+            their jobs or of quorum. Otherwise, a leader's new files switch them off, and only C(setup) restarts it for
+            that. On the Mac, C(setup) edits the agent and restarts nothing.
         type: bool
-        default: true
+        default: false
         version_added: 1.5.0
       orchestrator_stale_lock_paths:
         description:
@@ -235,8 +235,8 @@ argument_specs:
       orchestrator_disable_rivals:
         description:
           - Whether watchdogs, the other programs that start or kill the orchestrator, stay disabled until a rollback.
-            Disabling them can cause a restart. By default, they are only paused during a run that repairs the node.
+            Disabling them can cause a restart. By default, C(setup) disables them, and other runs only pause them
+            while they repair the node.
           - A user's systemd unit, or a watchdog that jobs depend on, can remain active. The supervisor of a node that
             is restarted is replaced either way.
         type: bool
-        default: false

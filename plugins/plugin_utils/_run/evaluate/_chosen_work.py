@@ -61,11 +61,11 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     work = WorkPlan([], [], [], {}, [], [])
     skipped: SkippedNodes = {}
     refusals: list[_leader_change.Refusal] = []
-    trial = _pulled_commit.Trial()
+    trial, unprotected = _pulled_commit.Trial(), _restarts_for_protection(survey, desired.nodes, diagnosis)
     if survey.task != "protect":
         diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
-        diagnosis = _with_forced_restarts(diagnosis, _supervised_nodes(survey, desired.nodes, diagnosis), desired.nodes)
+        diagnosis = _with_forced_restarts(diagnosis, unprotected, desired.nodes)
         diagnosis = _with_forced_restarts(diagnosis, _outdated_leaders(survey, desired, diagnosis), desired.nodes)
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
@@ -80,7 +80,8 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     outdated = [name for name in work.restart if desired.nodes[name].files_are_current and name not in without_seeds]
     work = work._replace(configure=sorted({*work.configure, *outdated}))
     has_other_work = set(work.touched)
-    work, unprotectable = _with_protection(survey, desired, diagnosis, work, skipped)
+    delayed = _protected_meanwhile(unprotected, survey, desired.nodes, diagnosis, work)
+    work, unprotectable = _with_protection(survey, desired, diagnosis, work, skipped, delayed)
     diagnosis = _protect.with_reasons(diagnosis, unprotectable)
     # A node with other work is not skipped. Its finding UNPROTECTED remains.
     skipped = {name: reasons for name, reasons in skipped.items() if name not in trial.held}
@@ -155,13 +156,21 @@ def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
     return [name for name in survey.scope if name in nodes and _facts.orchestrator_processes(nodes[name].observation)]
 
 
-def _supervised_nodes(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> list[str]:
-    """Return the nodes whose own supervisor the set-up replaces with the keeper. One that trains keeps it for now."""
-    if survey.task != "setup" or survey.inputs.final:
-        return []
-    found = {item["node"] for item in diagnosis["findings"] if item["cause_name"] == "RIVAL_MANAGER.supervisor"}
-    names = [name for name in survey.scope if name in found and name in nodes and nodes[name].has_keeper]
-    return sorted(set(names) - _work_limits.blocking_jobs(names, (), survey, nodes).keys())
+def _restarts_for_protection(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> list[str]:
+    """Return the connected nodes on which the set-up only takes full effect with a new process."""
+    connected = [name for name in diagnosis["state"]["connected_ids"] if name in survey.scope and name in nodes]
+    return [name for name in connected if survey.task == "setup" and _protect.lacks_new_process(nodes[name])]
+
+
+def _protected_meanwhile(
+    names: t.Collection[str], survey: Survey, nodes: Nodes, diagnosis: Diagnosis, work: WorkPlan
+) -> list[str]:
+    """Return those of the nodes that first get the keeper without a restart, because that may not happen now."""
+    busy = _work_limits.blocking_jobs(names, (), survey, nodes)
+    harmless = {"RIVAL_MANAGER", *_catalogue.Trait.DRIFT.codes}
+    broken = {item["node"] for item in diagnosis["findings"] if item["repairable"] and item["code"] not in harmless}
+    delayed = (name for name in names if name not in broken and (name in busy or name not in work.restart))
+    return [name for name in delayed if not _protect.why_unprotectable(nodes[name].rewritten(nodes[name].plan))]
 
 
 def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> list[str]:
@@ -243,7 +252,12 @@ def _effects(survey: Survey, desired: DesiredCluster, work: WorkPlan) -> _leader
 
 
 def _with_protection(
-    survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis, work: WorkPlan, skipped: SkippedNodes
+    survey: Survey,
+    desired: DesiredCluster,
+    diagnosis: Diagnosis,
+    work: WorkPlan,
+    skipped: SkippedNodes,
+    delayed: t.Iterable[str],
 ) -> tuple[WorkPlan, SkippedNodes]:
     """Add the connected nodes that get the keeper without a restart. Also return why others can't."""
     nodes, requested = desired.nodes, survey.task in ("setup", "protect")
@@ -251,6 +265,7 @@ def _with_protection(
     # A node that needs new files only gets the keeper with them, in a run that repairs it.
     unrepaired = set(diagnosis["work"]["configure"]).difference(work.configure)
     available = (nodes.keys() & diagnosis["state"]["connected_ids"]) - {*skipped, *restarting, *unrepaired}
+    available.update(delayed)
     candidates = {
         name: nodes[name].rewritten(desired.plan["nodes"][name])
         for name in survey.scope

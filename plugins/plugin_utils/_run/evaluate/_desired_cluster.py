@@ -66,6 +66,9 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey, desired.nodes.values())]
     if errors:
         raise _inputs.RunError("\n".join(errors))
+    for node in desired.nodes.values():
+        if node.settings["disable_rivals"] is None:
+            node.settings["disable_rivals"] = survey.task == "setup" and node.has_keeper
     unprotected = _protect.needing_restart(desired.nodes)
     keeps_voters = survey.is_rollback or inputs.recovering or bool(survey.older_file)
     return DesiredCluster(

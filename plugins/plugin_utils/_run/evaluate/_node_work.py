@@ -53,6 +53,8 @@ def plan_repairs(nodes: Nodes, diagnosis: Diagnosis, refused: t.Mapping[str, obj
     paused = _with_paused_watchdogs(nodes)
     is_paused = set(paused)
     disable = [name for name, node in nodes.items() if _disables_watchdogs(name, node, diagnosis, is_paused)]
+    # A node that is skipped gets no keeper in their place.
+    disable = [name for name in disable if name not in refused]
     tailscale_commands = {
         finding["node"]: finding["command"]
         for finding in diagnosis["findings"]
@@ -164,7 +166,7 @@ def work_by_node(
         )
         # Another node takes over, and it is unknown whether this one has stored the forced-leader flag.
         may_resume_lead = successor not in (None, name) and observation["forced_leader"] is None
-        pauses = name not in protect and (name in configure or name in restart) and _may_have_watchdogs(observation)
+        pauses = (name in restart or name in configure - protect) and _may_have_watchdogs(observation)
         only_repairs = preview is None and name not in disable
         # Clearing the forced-leader flag needs no restart, and none could start files that the node does not get.
         only_resets = preview is None and name in restart and name not in configure and name not in needs_restart
@@ -174,7 +176,7 @@ def work_by_node(
             "leave": [entry["path"] for entry in [*generation["files"], *node.secrets()]] + generation["remove"],
             "rivals": "disable" if name in disable else "pause" if pauses else None,
             "overlay": work.overlay.get(name),
-            "keeps_files": _pending.files_may_wait(node)
+            "keeps_files": (name in protect or _pending.files_may_wait(node))
             and not (name == successor or name in stepping_down or _would_hide_cause(observation)),
             "urgent": False,
             "assumed_jobs": [],
@@ -198,7 +200,9 @@ def work_by_node(
             if successor is not None and (stepping_down or edits_leader) and name in restart:
                 by_node[name]["untested"] = {"stage": True, "manual_restart": False}
             else:
-                by_node[name]["untested"] = _restart_effects.untested(node, connected and name in needs_restart)
+                by_node[name]["untested"] = _restart_effects.untested(
+                    node, connected and name in needs_restart - protect
+                )
             by_node[name] = _with_files(by_node[name], node, connected, leader_agreed)
         rollback = by_node[name]["back"]
         if rollback and preview and loses_only_startup(node, preview):

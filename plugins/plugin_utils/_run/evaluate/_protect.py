@@ -6,11 +6,13 @@
 import typing as t
 
 from ....module_utils._service import keeper_state, survival
+from ....module_utils._starts.environment_files import is_true
 from ..._diagnosis._types import Diagnosis, DiagnosisSummary
 from ..._diagnosis.node import _protection
 from ..._findings._catalogue import Code
 from ..._node_files import _desired_state, _paths, _pending, _rendering
 from ..._observation._facts import file_digest
+from ..._report._protection import KEEPER_PROBES
 from ._node_work import WorkPlan
 
 
@@ -42,6 +44,17 @@ def needing_restart(nodes: t.Mapping[str, _desired_state.DesiredNode]) -> dict[s
     return chosen
 
 
+def lacks_new_process(node: _desired_state.DesiredNode) -> bool:
+    """Return whether a crash would kill the node's trainings, or its healers would act, until it has restarted."""
+    observation = node.observation
+    is_known = observation["errors"].keys().isdisjoint(KEEPER_PROBES)
+    if not (is_known and observation["running"]["pid"] and node.settings["restart"]):
+        return False
+    running = observation["running"]["environment"]
+    has_healers = any(is_true(running.get(name, "1")) for name in _pending.healers_to_switch_off(node))
+    return has_healers or (node.has_keeper and not observation["service"]["under_keeper"])
+
+
 def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[Code], requested: bool) -> bool:
     """Return whether a node should get the keeper, another hang limit or the healers' switches, without a restart."""
     protection = node.observation["protection"]
@@ -49,8 +62,7 @@ def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[Cod
     is_outdated = "KEEPER_OUTDATED" in findings and _can_be_updated(node)
     # A keeper that is only left in maintenance needs no new files.
     is_unprotected = "UNPROTECTED" in findings and not _protection.is_protected(node.observation)
-    lacks_keeper = requested and (is_unprotected or is_outdated)
-    return has_other_limit or lacks_keeper or _pending.lacks_healer_switches(node)
+    return has_other_limit or (requested and (is_unprotected or is_outdated or _pending.lacks_healer_switches(node)))
 
 
 def _can_be_updated(node: _desired_state.DesiredNode) -> bool:

@@ -12,7 +12,7 @@ from ..._base._task_results import ObserveResult
 from ..._diagnosis import _cluster_state
 from ..._diagnosis._types import Diagnosis, no_work, summarize
 from ..._findings._catalogue import Trait
-from ..._node_files import _firewall
+from ..._node_files import _firewall, _pending
 from ..._observation import _facts, _failure_detector, _status
 from ..._plan import _raft, _wave_order
 from ..._report._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
@@ -98,6 +98,11 @@ def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
         part["commits"] = {name: update["revision"] or "" for name, update in updates.items()}
     if fetch := _model_fetch.plan(survey, chosen.diagnosis):
         part["model_fetch"] = fetch
+    if survey.task in ("setup", "protect"):
+        part["keeps_healers"] = any(node.settings["remote_healers"] for node in chosen.nodes.values())
+        part["without_healers"] = [
+            name for name in chosen.work.configure if _pending.healers_to_switch_off(chosen.nodes[name])
+        ]
     if chosen.unprotectable:
         part["unprotectable"] = chosen.unprotectable
     return part

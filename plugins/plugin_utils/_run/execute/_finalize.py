@@ -167,7 +167,7 @@ def files_to_roll_back(state: RunState) -> list[str]:
         keeps_files = restart.get("left") and may_keep
         not_started = restart.get("left") or (restart.get("failed") and restart.get("failed_at"))
         may_have_started = restart and not not_started
-        is_settled = may_have_started or keeps_files or outcome.last_step("rolled_back")
+        is_settled = may_have_started or keeps_files or work["protect"] or outcome.last_step("rolled_back")
         if name in to_restart and outcome.has_written_files and not is_settled:
             nodes.append(name)
     return nodes

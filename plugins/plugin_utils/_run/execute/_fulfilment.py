@@ -109,9 +109,8 @@ def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> Requi
 
 def notes(state: RunState) -> list[str]:
     """Return a sentence about the nodes that a protection has left under their own supervisors."""
-    findings = _LastCheck(state).diagnosis["findings"] if "protect" in goals(state) else []
+    findings = _LastCheck(state).diagnosis["findings"] if state.request.task == "protect" else []
     names = {str(finding["node"]) for finding in findings if finding["cause_name"] == "RIVAL_MANAGER.supervisor"}
-    names = names.difference(name for wave in state.plan["waves"] for name in wave if state.is_check_mode)
     if not names:
         return []
     return [

@@ -14,17 +14,28 @@ from ..evaluate import _removal
 from ..execute import _finalize, _fulfilment, _setup
 from ..execute._node_action import module_caller
 from ..inputs import _inputs, _task_context
+from ..mac import _mac_files, _mac_healers
 
 
 class SetUpController(_task_context.RunAction):
-    """Creates the settings file or removes the scheduled check, unless the run was refused."""
+    """Creates the settings file or removes the scheduled check, and switches the Mac's healers."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
         state = RunState.load(task_vars)
         if _finalize.refusal(state):
             return {"changed": False}
-        if state.request.task == "uninstall":
-            return self._unschedule(state, task_vars)
+        step = self._unschedule if state.request.task == "uninstall" else self._create_settings
+        result = step(state, task_vars)
+        for edit in _mac_healers.edits(state, state.plan):
+            try:
+                if not self._task.check_mode:
+                    _mac_files.apply(edit, state.setup["run"]["id"])
+            except OSError as exc:
+                raise AnsibleActionFail(f"{edit.path} cannot be changed: {exc.strerror}") from exc
+            result = {**result, "changed": True, "done": [*result.get("done", ()), edit.description]}
+        return result
+
+    def _create_settings(self, _state: RunState, task_vars: Variables) -> ActionResult:
         chosen = _task_context.chosen_settings(self, task_vars)
         folder = task_vars.get("inventory_dir") or os.path.dirname(_task_context.hosts_file_path(self, task_vars))
         path = _setup.missing_settings_file(str(folder))

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _request
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _request, _verdict
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding
@@ -262,3 +262,12 @@ def test_a_repair_that_has_failed_on_a_node_comes_before_the_findings_of_other_w
     progress = {"goals": [], "nodes": [WORKER], "remaining": {WORKER: {"reason": "failed", "detail": ""}}}
     step = step_with({"DISK_LOW.full": OTHER}, reached=False, progress=progress, failed=True, lasting=[OTHER])
     assert step.why.startswith("Fix the problems above")
+
+
+@pytest.mark.parametrize("cause", ["PORT_OPEN", "LEADER_NOT_VOTER.unlisted", "LEADER_NOT_VOTER.unfit"])
+def test_a_standing_risk_is_never_healthy_with_nothing_to_do(cause):
+    report = _report.build(cases.diagnosis(8, findings=[any_finding(cause)]), None, {}, cases.RUN)
+    assert _verdict.of_report(report) == "degraded"
+    assert _next_step.next_step(report).why.startswith(cause)
+    report["after"]["findings"][0]["muted"] = {"until": "2099-01-01", "reason": "the provider filters"}
+    assert (_verdict.of_report(report), _next_step.next_step(report).why) == ("healthy", "nothing")

@@ -65,11 +65,11 @@ def test_voters_that_the_run_starts_make_up_the_quorum():
     assert set(UP) <= set(order)
 
 
-def test_a_failover_only_needs_two_other_voters():
+def test_the_new_leader_after_a_dead_one_only_needs_one_other_voter():
     cluster = failover_cluster.Cluster().mac_died()
     cluster.observed = without_ssh(unseen(cluster.observed, *AWAY), *AWAY)
     judgement = cluster.judge(leader=UP[1])
-    assert (judgement["successor"], voters_needed(judgement, UP[1])) == (UP[1], 2)
+    assert (judgement["successor"], voters_needed(judgement, UP[1])) == (UP[1], 1)
 
 
 @pytest.mark.parametrize("count", [3, 5])

@@ -10,6 +10,7 @@ import subprocess
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import FileState
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import HEALER_SWITCHES
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _rendering
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
@@ -39,9 +40,8 @@ def test_in_a_repair_healthy_nodes_are_only_reported(observed):
     assert findings(judgement, "UNPROTECTED").keys() == observed.keys()
 
 
-@pytest.mark.parametrize("settings", [{"task": "setup"}, PROTECT_ONLY])
-def test_every_healthy_node_gets_the_keeper_and_none_restarts(observed, settings):
-    judgement = judge(observed, settings)
+def test_every_healthy_node_gets_the_keeper_and_none_restarts(observed):
+    judgement = judge(observed, PROTECT_ONLY)
     assert judgement["configure"] == sorted(observed) and judgement["waves"] == [] and judgement["evidence"] == []
     for work in judgement["nodes"].values():
         files = {item["path"]: item.get("content", "") for item in work["files"]}
@@ -49,13 +49,13 @@ def test_every_healthy_node_gets_the_keeper_and_none_restarts(observed, settings
         assert all(text in files[_paths.START] for text in ("lock_guard.pyz", "KEEPER_HANG_SECONDS=180", "--peers"))
 
 
-@pytest.mark.parametrize(("settings", "waves"), [({"task": "setup"}, [[own.WORKER]]), (PROTECT_ONLY, [])])
-def test_only_setup_also_repairs_a_node_that_is_down(observed, settings, waves):
+def test_only_setup_also_repairs_a_node_that_is_down(observed):
     seen = observed[own.WORKER]["observation"]
     seen.update(processes=[], health=None)
     seen["view"].update(answers=False, peers={})
-    judgement = judge(observed, settings)
-    assert judgement["waves"] == waves and (own.WORKER in judgement["touched"]) == bool(waves)
+    assert judge(observed, {"task": "setup"})["waves"][0] == [own.WORKER]
+    judgement = judge(observed, PROTECT_ONLY)
+    assert judgement["waves"] == [] and own.WORKER not in judgement["touched"]
     assert [name for name, work in judgement["nodes"].items() if work["protect"]] == sorted({*observed} - {own.WORKER})
 
 
@@ -160,11 +160,13 @@ def test_protect_replaces_the_watcher_of_an_earlier_release(protected):
 
 @pytest.mark.parametrize(("revision", "jobs", "restarts"), [(0, 0, True), (0, 1, False), (1, 1, True), (2, 0, False)])
 def test_an_outdated_keeper_is_replaced_on_request_unless_its_jobs_would_be_lost(protected, revision, jobs, restarts):
+    for item in protected.values():
+        item["observation"]["service"]["under_keeper"] = True
     seen = protected[own.WORKER]["observation"]
     seen["service"]["keeper"] = {"files_at_start": {}, "files_now": {}, "revision": revision, "installed_revision": 0}
     seen["jobs"]["training"] = jobs
     assert not judge(protected)["waves"] and not judge(protected, PROTECT_ONLY)["waves"]
-    run_plan = judge(protected, {"task": "setup"})
+    run_plan = judge(protected, {"task": "setup"}, remote_healers=True)
     assert run_plan["waves"] == [[own.WORKER]] * restarts and (own.WORKER in run_plan["refused"]) == (jobs > revision)
     assert not restarts or run_plan["nodes"][own.WORKER]["state"] == "restarted"
 
@@ -201,8 +203,8 @@ def test_next_does_not_repeat_protect_for_a_node_that_only_a_restart_protects(ea
     assert not run_plan["act"] and _next_step.next_step(report).command == command
 
 
-def test_a_node_that_needs_no_restart_for_its_protection_gets_none(observed):
-    run_plan = judge(observed, {"task": "setup"})
+def test_a_set_up_that_may_restart_nothing_protects_in_place(observed):
+    run_plan = judge(observed, {"task": "setup"}, restart=False)
     assert run_plan["configure"] == sorted(observed) and run_plan["waves"] == []
 
 
@@ -236,7 +238,7 @@ def test_a_modified_program_is_written_again_without_a_restart(protected, path, 
 def test_a_node_that_is_repaired_without_a_restart_is_protected_in_the_same_run(observed):
     seen = observed[own.WORKER]["observation"]
     seen["rivals"] = [{"kind": "cron", "name": "watchdog", "location": "/etc/cron.d/w", "active": False, "held": True}]
-    run_plan = judge(observed, {"task": "setup"})
+    run_plan = judge(observed, {"task": "setup"}, restart=False)
     work = run_plan["nodes"][own.WORKER]
     assert run_plan["waves"] == [] and run_plan["left_paused"] == [own.WORKER] and work["protect"]
 
@@ -286,6 +288,11 @@ def test_a_node_with_other_work_that_cannot_be_protected_has_the_reason(observed
     def evaluate(**inputs):
         given = healthy.given
         return healthy.judge(own.TEXT, list(observed), observed, given=given, settings={"task": "setup"}, **inputs)
+
+    for name in observed.keys() - {own.WORKER}:
+        seen = observed[name]["observation"]
+        seen["service"]["under_keeper"] = True
+        seen["running"]["environment"].update(dict.fromkeys(HEALER_SWITCHES, "0"))
 
     reason = "it can't be protected without a restart: the keeper can't run its orchestrator"
     for name, item in observed.items():
