@@ -73,6 +73,10 @@ weekly: $(WEEKLY) ## the jobs of the weekly workflow (root, many hours); SHORT=1
 docs: setup ## regenerate the generated pages and schemas in docs/
 	$(BIN)/python tools/pages/make.py
 
+drift: setup ## what has changed in RingRift's source that the collection relies on; RINGRIFT=<checkout> names it
+	@test -n "$(RINGRIFT)" || { echo "Name a checkout of RingRift: make drift RINGRIFT=<checkout>" >&2; exit 2; }
+	@$(BIN)/python tools/drift/run.py "$(RINGRIFT)" $(OPTIONS)
+
 build: setup ## build the collection's archive
 	$(BIN)/ansible-galaxy collection build --force
 
@@ -98,6 +102,9 @@ matrix: setup ## each Python of the nodes, the refusal of an old controller, and
 scenarios: ## the longer scenarios, and the demo
 	$(MAKE) molecule SCENARIOS="roles $(if $(SHORT),,default nat seeds voters cluster field releases)"
 	$(if $(SHORT),,$(MAKE) demo demo-down OPTIONS=--small)
+
+# These programs build their clusters from public addresses.
+chaos safety operator drill: export LAB_FIELD_VERSION := earlier
 
 chaos: host ## inject faults into the lab while runs restart its nodes
 	$(BIN)/python tests/lab/chaos/chaos.py $(if $(SHORT),--short)
