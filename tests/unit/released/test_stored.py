@@ -33,6 +33,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _unfinished_runs,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _unfinished_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _task_memory
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.fixtures.released import stored as released
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
@@ -60,6 +61,7 @@ GENERATIONS = {
     "d022365e": ["sixth-2", "sixth-1"],
     "80c3f4b0": ["seventh-2", "seventh-1"],
     "20a843fc": ["eighth-2", "eighth-1"],
+    "d2b29d11": ["ninth-2", "ninth-1"],
 }
 
 
@@ -440,11 +442,23 @@ def test_a_report_continues_the_history_of_the_previous_one(place, sample):
     assert skew["count"] == (1 if sample == FIRST else 2)
 
 
-@pytest.mark.parametrize("sample", since(SECOND), indirect=True)
+@pytest.mark.parametrize("sample", [name for name in since(SECOND) if name not in since("d2b29d11")], indirect=True)
 def test_a_plan_of_an_earlier_release_is_refused_with_the_way_out(place):
     (path,) = {path.resolve() for path in (place / "reports").glob("*/plan.json")}
     with pytest.raises(_plan_file.PlanFileError, match=r"made by another release \(format 1\).*make a new one"):
         _plan_file.read(path.read_bytes(), str(path))
+
+
+@pytest.mark.parametrize("sample", since("d2b29d11"), indirect=True)
+def test_a_saved_plan_is_read(place):
+    (path,) = {path.resolve() for path in (place / "reports").glob("*/plan.json")}
+    assert _plan_file.read(path.read_bytes(), str(path)) == json.loads(path.read_text())
+
+
+@pytest.mark.parametrize("sample", since("d2b29d11"), indirect=True)
+def test_an_unfinished_task_is_read(place):
+    (entry,) = _task_memory.read(f"{place}/tasks/tasks.json")
+    assert (entry["task"]["nodes"], entry["task"]["commit"]) == (["vast-1"], "b" * 40)
 
 
 def test_the_sample_of_todays_plan_is_read_whole():
