@@ -5,5 +5,6 @@
 # From empty machines to a cluster: three voters with systemd, and a rented container without it. Then its port is closed to strangers.
 provisioner:
   env:
+    LAB_FIELD_VERSION: earlier
     LAB_NODES: &nodes hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 vast-30274241
     LAB_EMPTY: *nodes

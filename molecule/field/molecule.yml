@@ -8,6 +8,7 @@
 # loops are blocked for seconds.
 provisioner:
   env:
+    LAB_FIELD_VERSION: earlier
     LAB_FIELD_KIND: "1"
     # Later versions ignore the coordinator variable in .env.local, so no run would disable it.
     LAB_FIELD_DATE: "2026-01-20"

@@ -18,7 +18,7 @@ from datetime import datetime, timezone
 import origin
 from archive import File
 from image import PACKAGES, PYTHON
-from topology import COORDINATOR, FIELD_SCALE, HUNG, LOCKED, NO_RELAY, OVERLAY_SEEDS, PORT
+from topology import COORDINATOR, FIELD_SCALE, HUNG, IS_TODAY, LOCKED, NO_RELAY, OVERLAY_SEEDS, PORT
 
 
 def by_node(text):
@@ -36,7 +36,10 @@ LATE_SECONDS = by_node(os.environ.get("LAB_FIELD_LATE_SECONDS", ""))
 # Nodes that start in another way than their provider's others: NODE:shell_with_files NODE:by_hand
 STARTS = by_node(os.environ.get("LAB_FIELD_STARTS", ""))
 # All nodes have this token of the cluster. Where the unit was made by hand, it stands on the command line.
-TOKEN = os.environ.get("LAB_FIELD_TOKEN", "")
+TOKEN = os.environ.get("LAB_FIELD_TOKEN") or ("token-of-the-lab" if IS_TODAY else "")
+# RingRift's checklist puts the token there, in a folder of the login user. Its installer's unit has this stop command.
+TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
+STOP_COMMAND = "[Service]\nExecStopPost=/bin/sh -c 'pkill -9 -f \"selfplay|gumbel_mcts\" || true'\n"
 # Each of them makes itself the leader.
 COORDINATORS = os.environ.get("LAB_FIELD_COORDINATORS", COORDINATOR).split()
 # Raft's package is installed, so that it elects a leader beside them.
@@ -132,7 +135,7 @@ def relay_addresses(node, known):
 def start_of(node, known):
     """How the node starts, as tests/fixtures/fieldlike/starts.py takes it."""
     seeds = overlay_seeds(known)
-    relays = [] if node.name in NO_RELAY or not node.inbound_blocked else relay_addresses(node, known)
+    relays = [] if IS_TODAY or node.name in NO_RELAY or not node.inbound_blocked else relay_addresses(node, known)
     # Units and cron lines give the repository's root, others the folder below it; both stand in the field.
     root = os.path.dirname(node.path) if node.provider in BY_ROOT and node.path.endswith("/ai-service") else node.path
     words = ["--port", str(PORT), "--ringrift-path", root]
@@ -160,7 +163,7 @@ def start_of(node, known):
         environment.append(("RINGRIFT_IS_COORDINATOR", "true"))
     if TOKEN and STARTS.get(node.name) == "by_hand":
         words += ["--auth-token", TOKEN]
-    elif TOKEN:
+    elif TOKEN and not IS_TODAY:
         environment.append(("RINGRIFT_CLUSTER_AUTH_TOKEN", TOKEN))
     start = starts.Start(node.name, node.user, node.path, tuple(words), tuple(environment))
     return start._replace(python="venv/bin/python") if PYSYNCOBJ_IN.get(node.name) == "venv" else start
@@ -224,6 +227,10 @@ def files(node, known, hosts_file):
     if node.name in OTHER_UNIT:
         unit, wanted = (path.replace("ringrift-p2p", "ringrift-p2p-orchestrator") for path in (unit, wanted))
         mechanisms[unit] = mechanisms.pop(starts.UNIT)
+    if IS_TODAY:
+        result.append(File(TOKEN_FILE, f"{TOKEN}\n", mode=0o600, owner=node.user))
+        if unit in mechanisms:
+            mechanisms[unit] = mechanisms[unit]._replace(text=f"{mechanisms[unit].text}\n{STOP_COMMAND}")
     result += [File(path, item.text, link=item.link, mode=item.mode) for path, item in mechanisms.items()]
     result.append(File(f"{node.path}/config/distributed_hosts.yaml", hosts_file, owner=node.user))
     if node.name in LOCKED:
@@ -242,7 +249,9 @@ def folders(node):
     root = os.path.dirname(node.path)
     below = [path.relative_to(origin.CHECKOUT) for path in sorted(origin.CHECKOUT.rglob("*")) if path.is_dir()]
     owned = [root, *(f"{root}/{path}" for path in below), f"{node.path}/config"]
-    return [(path, node.user, 0o755) for path in owned] + [(f"{node.path}/{name}", "root", 0o755) for name in WRITTEN]
+    result = [(os.path.dirname(TOKEN_FILE), node.user, 0o700)] if IS_TODAY else []
+    result += [(path, node.user, 0o755) for path in owned]
+    return result + [(f"{node.path}/{name}", "root", 0o755) for name in WRITTEN]
 
 
 def stale_claim(node, pid, now):

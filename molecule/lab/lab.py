@@ -83,10 +83,12 @@ def _plain_files(node, host_key=inventory.HOST_KEY):
         program = "#!/usr/bin/env python3\n" + inventory.read(topology.NVIDIA_SMI)
         result.append(archive.File("/usr/bin/nvidia-smi", program, mode=0o755))
     if node.inbound_blocked:
+        # Tailscale gets through NAT. The founding report's nodes could not be reached there either.
+        blocked = f"ip daddr {node.public}" if topology.IS_TODAY else 'iifname != "lo"'
         rules = (
             "table inet carrier\ndelete table inet carrier\ntable inet carrier {\n"
             "  chain inbound {\n    type filter hook input priority 0; policy accept;\n"
-            f'    iifname != "lo" tcp dport {topology.PORT}-{topology.PORT + 2} drop\n  }}\n}}\n'
+            f"    {blocked} tcp dport {topology.PORT}-{topology.PORT + 2} drop\n  }}\n}}\n"
         )
         if node.systemd:
             result.append(archive.File("/etc/nftables.conf", "#!/usr/sbin/nft -f\n" + rules, mode=0o755))

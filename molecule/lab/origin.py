@@ -12,7 +12,7 @@ import subprocess
 from pathlib import Path
 
 import containers
-from topology import LAB_PUBLIC, ROOT
+from topology import IS_TODAY, LAB_PUBLIC, ROOT
 
 from inventory import WORK
 
@@ -24,7 +24,7 @@ URL = f"git://{ADDRESS}/ringrift"
 IGNORED = ("__pycache__", ".env.local", "config", "data", "logs", "models", "p2p_state", "venv")
 SEED_LIST = "scripts/p2p/managers/initialization_manager.py"
 # The stand-in imitates RingRift's code of this day. A fixed date also gives every lab the same commit.
-DATE = f"{os.environ.get('LAB_FIELD_DATE') or '2026-03-11'}T00:00:00Z"
+DATE = f"{os.environ.get('LAB_FIELD_DATE') or ('2027-01-02' if IS_TODAY else '2026-03-11')}T00:00:00Z"
 
 
 def git(*arguments: str) -> str:
@@ -48,7 +48,8 @@ def with_seeds(source: str, seeds: list[str]) -> str:
 def create(seeds: list[str]) -> None:
     """Create the controller's checkout, with one commit that has these seeds built in."""
     shutil.rmtree(CHECKOUT, ignore_errors=True)
-    shutil.copytree(STAND_IN, CHECKOUT / "ai-service", ignore=shutil.ignore_patterns("__pycache__"))
+    left_out = ("__pycache__",) if IS_TODAY else ("__pycache__", "access_policy.py")
+    shutil.copytree(STAND_IN, CHECKOUT / "ai-service", ignore=shutil.ignore_patterns(*left_out))
     seed_list = CHECKOUT / "ai-service" / SEED_LIST
     seed_list.write_text(with_seeds(seed_list.read_text(encoding="utf-8"), seeds), encoding="utf-8")
     (CHECKOUT / ".gitignore").write_text("".join(f"{name}\n" for name in IGNORED), encoding="utf-8")

@@ -22,6 +22,8 @@ NVIDIA_SMI = os.path.join(ROOT, "tests", "fixtures", "fieldlike", "nvidia_smi.py
 PORT = 8770
 # What the field's seconds are multiplied by, wherever the stand-in for its software waits.
 FIELD_SCALE = float(os.environ.get("LAB_FIELD_SCALE") or 0.05)
+# The version of RingRift that the stand-in plays. The founding report's cluster has the earlier one.
+IS_TODAY = os.environ.get("LAB_FIELD_VERSION") != "earlier"
 
 LAMBDA = tuple(f"lambda-gh200-{number}" for number in (1, 2, 3, 5, 8, 9, 10, 11))
 VAST = ("vast-30274241", "vast-30274242", "vast-29128352", "vast-29129151")

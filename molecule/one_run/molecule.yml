@@ -7,6 +7,7 @@
 # story, in order: preview, run, run again, a new machine, two voters gone for good, everything taken back.
 provisioner:
   env:
+    LAB_FIELD_VERSION: earlier
     LAB_NODES: >-
       hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-h100-3 vultr-a100-20gb
       nebius-h100-1 lambda-gh200-1 lambda-gh200-5 lambda-gh200-9 vast-30274241

@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The main job in minutes, on the cluster of a user: it has an orchestrator of its own, and each node starts it in another way. Three voters are three
-# leaders, and the rented container reaches no seed. The tests diagnose, repair, run again and roll back.
+# The main job in minutes, on a cluster of today's RingRift in which each node starts in another way. Three voters are three leaders, and a node behind
+# NAT has a stale lock. The tests diagnose, repair, run again and roll back.
 provisioner:
   env:
     LAB_FIELD_KIND: "1"
@@ -14,7 +14,7 @@ provisioner:
     # The nodes hand each other their hosts files, with another owner. When that happens depends on the machine's speed.
     LAB_FIELD_NEWER_SECONDS: "10000000000"
     LAB_FIELD_TOKEN: "planted-5ecret"
-    LAB_NODES: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb runpod-a100-1 vast-30274241
+    LAB_NODES: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb runpod-a100-1 lambda-gh200-2
 scenario:
   test_sequence:
     - destroy

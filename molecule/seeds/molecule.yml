@@ -5,5 +5,6 @@
 # Seeds: three voters of three providers, a machine whose public address is no longer its own, and a rented container outside the overlay.
 provisioner:
   env:
+    LAB_FIELD_VERSION: earlier
     LAB_NODES: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb hetzner-cpu3 vast-30274241
     LAB_FIELD_TWO_MANAGERS: ""

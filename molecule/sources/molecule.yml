@@ -6,6 +6,7 @@
 # folder of the controller. The tests move all to the next revision, go back, and see refused what lacks packages or would leave changes behind.
 provisioner:
   env:
+    LAB_FIELD_VERSION: earlier
     LAB_FIELD_KIND: "1"
     LAB_FIELD_COORDINATORS: hetzner-cpu1 nebius-backbone-1
     # What a slow stop and slow heartbeats ask for is the business of the scenario field.

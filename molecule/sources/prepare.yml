@@ -24,6 +24,7 @@
           }
           rm -rf folder repository
           cp -r {{ stand_in | quote }} folder
+          rm folder/scripts/p2p/access_policy.py
           find folder -name __pycache__ -prune -exec rm -r {} +
           echo "dataclasses>=0.8; python_version < '3.7'" >folder/requirements.txt
           mkdir repository

@@ -6,6 +6,7 @@
 # The scenario `releases` does the same for all earlier releases.
 provisioner:
   env:
+    LAB_FIELD_VERSION: earlier
     LAB_NODES: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb nebius-h100-1 lambda-gh200-5 vast-30274241
     LAB_FIELD_JOBS: nebius-h100-1:training=1
     # Nodes don't take each other's hosts file, so that each has what a run or the operator has written.

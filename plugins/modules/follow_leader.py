@@ -36,7 +36,7 @@ options:
   token_file:
     description: The file with the cluster's token. If it is missing, the running orchestrator's token is used.
     type: path
-    default: /etc/ringrift/cluster-token
+    default: /etc/ringrift/cluster_auth_token
   timeout:
     description: The number of seconds after which the module stops trying. The task does not fail in that case.
     type: float
@@ -96,7 +96,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import follo
 ARGUMENTS = {
     "leader": {"type": "str"},
     "port": {"type": "int", "default": 8770},
-    "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
+    "token_file": {"type": "path", "default": "/etc/ringrift/cluster_auth_token", "no_log": False},
     "timeout": {"type": "float", "default": 60},
     "health": {"type": "dict"},
     "candidates": {"type": "dict"},

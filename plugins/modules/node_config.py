@@ -297,7 +297,7 @@ EXAMPLES = r"""
     files:
       - path: /etc/ringrift/node-id
         content: "vast-30274241\n"
-      - path: /etc/ringrift/cluster-token
+      - path: /etc/ringrift/cluster_auth_token
         secret: "{{ cluster_token }}"
         owner: ubuntu
       - path: /home/ubuntu/ringrift/ai-service/current

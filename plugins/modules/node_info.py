@@ -104,7 +104,7 @@ options:
     description: The file with the cluster's token. It is only used if the running orchestrator's token can't be found,
       and it may be missing.
     type: path
-    default: /etc/ringrift/cluster-token
+    default: /etc/ringrift/cluster_auth_token
   service:
     description: The name of the service, without suffix.
     type: str
@@ -267,7 +267,7 @@ def main() -> None:
             "others": {"type": "dict", "default": {}},
             "leaders": {"type": "dict", "default": {}},
             "read_queue": {"type": "bool", "default": True},
-            "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
+            "token_file": {"type": "path", "default": "/etc/ringrift/cluster_auth_token", "no_log": False},
             "service": {"type": "str", "default": "ringrift-p2p"},
             "lock_paths": {"type": "list", "elements": "str"},
             "hosts_file": {"type": "path"},

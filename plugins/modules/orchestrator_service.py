@@ -239,7 +239,7 @@ options:
   token_file:
     description: The file with the cluster's token on this node, which O(reset_leader) needs. It may be missing.
     type: path
-    default: /etc/ringrift/cluster-token
+    default: /etc/ringrift/cluster_auth_token
   expected_generation:
     description: The value that E(RINGRIFT_P2P_GENERATION) must have in the running process.
     type: str

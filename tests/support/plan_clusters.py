@@ -39,6 +39,7 @@ def host(name, provider=None, public=None, overlay=None, **changes):
         "voter": False,
         "nat_blocked": False,
         "gateway_only": not public and not overlay,
+        "tailscale_only": False,
         "force_relay": False,
         "relays": [],
         "relay_capable": None,

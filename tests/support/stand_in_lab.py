@@ -55,9 +55,10 @@ def until(condition, limit=LIMIT):
 
 
 class Lab:
-    """Nodes of the stand-in below one folder."""
+    """Nodes of the stand-in below one folder. They play the earlier RingRift, unless `is_today` is set."""
 
-    def __init__(self, folder, voters, hosts):
+    def __init__(self, folder, voters, hosts, is_today=False):
+        self.left_out = ("__pycache__",) if is_today else ("__pycache__", "access_policy.py")
         self.folder = folder
         self.voters = voters
         self.hosts = hosts
@@ -67,7 +68,7 @@ class Lab:
     def root(self, name):
         root = self.folder / name
         if not root.exists():
-            shutil.copytree(str(FIELDLIKE / "ai_service"), str(root), ignore=shutil.ignore_patterns("__pycache__"))
+            shutil.copytree(str(FIELDLIKE / "ai_service"), str(root), ignore=shutil.ignore_patterns(*self.left_out))
             # The addresses that are built in are those of a cluster.
             built_in = root / "scripts" / "p2p" / "managers" / "initialization_manager.py"
             built_in.write_text(built_in.read_text(encoding="utf-8").replace('"100.64.', '"127.64.'), encoding="utf-8")

@@ -12,7 +12,7 @@ testinfra_hosts = ["ansible://p2p"]
 INSTANCE = os.environ.get("RINGRIFT_LAB", "")
 PUBLIC = f"198.18.{INSTANCE}." if INSTANCE else "198.51.100."
 SEARCHED = ("/etc", "/var/log", "/run/log", "/var/lib/ringrift-p2p", "/home", "/root", "/tmp", "/var/tmp", "/usr/local")
-TOKEN_FILE = "/etc/ringrift/cluster-token"
+TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
 PATHS = {"nebius-backbone-1": "/home/ubuntu/ringrift/ai-service"}
 
 

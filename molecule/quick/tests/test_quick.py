@@ -20,19 +20,21 @@ sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
 
 import containers
 import lab
+import topology
 
 import inventory
 
 NODES = os.environ["LAB_NODES"].split()
 VOTERS = ["hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb"]
-BY_CRON, RENTED = "runpod-a100-1", "vast-30274241"
+BY_CRON, LOCKED = "runpod-a100-1", "lambda-gh200-2"
+TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
 # Its operator has worked on its unit.
 BY_HAND = "vultr-a100-20gb"
 # What differs from start to start, and what our drop-in names or brings along.
 EACH_START = re.compile("Timestamp|PID|ID$|GroupId|Usage|Current|Available|Peak|NRestarts|^(IO|IP|Tasks)")
 OF_THE_DROP_IN = set(
     """Restart KillMode OOMPolicy StartLimitIntervalUSec ExecStart ExecStartEx ExecReload ExecReloadEx CanReload
-    ExecStop ExecStopEx Wants After DropInPaths""".split()
+    ExecStop ExecStopEx ExecStopPost ExecStopPostEx Wants After DropInPaths""".split()
 )
 TOKEN = os.environ["LAB_FIELD_TOKEN"]
 REPORTS = inventory.REPORTS
@@ -81,10 +83,11 @@ def _changed(before: dict[str, t.Any]) -> list[str]:
 
 
 def _commands() -> dict[str, str]:
-    """The command line of each node's orchestrator, once all run: cron begins within a minute."""
+    """The command line of each orchestrator that no lock blocks, once all run: cron begins within a minute."""
+    names = [name for name in NODES if name != LOCKED]
     words = ("pgrep", "-af", "^[^ ]*python3 scripts/p2p_orchestrator.py")
     for _attempt in range(90):
-        found = {name: containers.execute(name, *words, check=False).strip().partition(" ")[2] for name in NODES}
+        found = {name: containers.execute(name, *words, check=False).strip().partition(" ")[2] for name in names}
         if all(found.values()):
             return found
         time.sleep(1)
@@ -122,51 +125,65 @@ def commands() -> dict[str, str]:
 @pytest.fixture
 def gpus(before: dict[str, t.Any]) -> t.Iterator[None]:
     """One GPU needs a reset, one driver does not answer, and one GPU works and has a job."""
-    for node, case in ((RENTED, "reset"), (BY_CRON, "hang"), (BY_HAND, "busy")):
+    for node, case in ((LOCKED, "reset"), (BY_CRON, "hang"), (BY_HAND, "busy")):
         containers.execute(node, "sh", "-c", f"echo {case} >/tmp/nvidia-smi.case")
     job = "echo 'import time; time.sleep(600)' >/tmp/train.py; setsid python3 /tmp/train.py >/dev/null 2>&1 &"
     containers.execute(BY_HAND, "sh", "-c", job)
     yield
     containers.execute(BY_HAND, "pkill", "-f", "^python3 /tmp/train.py", check=False)
-    for node in (RENTED, BY_CRON, BY_HAND):
+    for node in (LOCKED, BY_CRON, BY_HAND):
         containers.execute(node, "rm", "/tmp/nvidia-smi.case")
 
 
-def _wait_until_it_should_have_joined(node: str) -> None:
-    """Until its orchestrator has run for longer than a new one may need."""
-    age = "ps -o etimes= -p $(pgrep -of scripts/p2p_orchestrator.py)"
-    deadline = time.monotonic() + 120
-    while int(containers.execute(node, "sh", "-c", age, check=False).strip() or 0) <= SETTINGS["p2p_join_grace"]:
-        assert time.monotonic() < deadline, f"{node} runs no orchestrator"
-        time.sleep(1)
-
-
 def test_the_diagnosis_names_what_is_wrong_and_changes_nothing(before: dict[str, t.Any], gpus: None) -> None:
-    _wait_until_it_should_have_joined(RENTED)
     said = _said("diagnose.yml")
     found = _found(_report()["before"])
-    assert found >= {
-        ("LEADER_DISAGREEMENT", None),
-        ("SEEDS_OVERLAY_ONLY", RENTED),
-        ("NOT_CONNECTED", RENTED),
-        ("RIVAL_MANAGER", BY_CRON),
-    }
-    assert {node for code, node in found if code == "GPU_UNUSABLE"} == {RENTED} and ("GPU_UNKNOWN", BY_CRON) in found
+    assert found >= {("LEADER_DISAGREEMENT", None), ("STALE_LOCK", LOCKED), ("RIVAL_MANAGER", BY_CRON)}
+    assert {node for code, node in found if code == "GPU_UNUSABLE"} == {LOCKED} and ("GPU_UNKNOWN", BY_CRON) in found
     assert "of 3 GPUs working, 1 unusable, 1 unknown" in " ".join(said) and " gpus=1/3 report=" in said[-1]
     assert " verdict=degraded" in said[-1]
     page = Path(REPORTS, "latest", "report.html").read_text(encoding="utf-8")
-    for node, state in ((RENTED, "FAULT"), (BY_CRON, "?"), (BY_HAND, "busy")):
+    for node, state in ((LOCKED, "FAULT"), (BY_CRON, "?"), (BY_HAND, "busy")):
         row = re.search(rf'<th scope="row">{node}<.*?</tr>', page, re.DOTALL)[0]
         assert re.sub("<[^>]*>", "", re.findall("<td>(.*?)</td>", row)[4]) == state, row
     changed = _changed(before)
     assert not changed, changed
 
 
+@pytest.fixture(scope="module")
+def loops() -> t.Callable[[], list[str]]:
+    """Start a process on each voter that the unit's stop command would kill. Return a function that lists them."""
+
+    def running() -> list[str]:
+        return [containers.execute(name, "pgrep", "-f", "^sleep_selfplay", check=False) for name in VOTERS]
+
+    for name in VOTERS:
+        containers.execute(name, "systemd-run", "--quiet", "bash", "-c", "exec -a sleep_selfplay sleep 900")
+    time.sleep(1)
+    assert all(running())
+    return running
+
+
+@pytest.mark.usefixtures("loops")
 def test_one_run_makes_the_cluster_whole(commands: dict[str, str], unit: dict[str, list[str]]) -> None:
     after = _run("stabilize.yml")["after"]
     assert after["connected"] == len(NODES) and after["leader"] in VOTERS and after["quorum"]["ok"]
-    assert not {code for code, _node in _found(after)} & {"LEADER_DISAGREEMENT", "SEEDS_OVERLAY_ONLY", "NOT_CONNECTED"}
+    assert not {code for code, _node in _found(after)} & {"LEADER_DISAGREEMENT", "STALE_LOCK", "NOT_CONNECTED"}
+    assert not [code for code, _node in _found(after) if code.startswith(("SEED", "RELAY", "NAT", "PORT"))]
     assert _commands() != commands
+
+
+def test_a_node_behind_nat_only_gets_tailscale_addresses() -> None:
+    start = containers.execute(LOCKED, "cat", "/etc/ringrift/start")
+    assert {address.rpartition(".")[0] + "." for address in re.findall(r"\d+(?:\.\d+){3}", start)} == {
+        topology.LAB_OVERLAY
+    }
+    assert "--relay-peers" not in start
+
+
+def test_root_gets_the_folder_and_the_token_keeps_its_owner() -> None:
+    states = containers.execute(LOCKED, "stat", "-c", "%U %a", "/etc/ringrift", "/etc/ringrift/start", TOKEN_FILE)
+    assert states.splitlines() == ["root 755", "root 755", "ubuntu 600"]
 
 
 def test_the_operators_unit_stays(unit: dict[str, list[str]]) -> None:
@@ -200,3 +217,7 @@ def test_rollback_brings_back_what_was_there(
     assert not changed, changed
     assert _commands() == commands
     assert _unit() == unit
+
+
+def test_no_stop_has_run_the_units_harmful_command(loops: t.Callable[[], list[str]]) -> None:
+    assert all(loops())

@@ -19,6 +19,8 @@ from .view import RawSample, SampleRound, reduce_sample
 HEALTH, STATUS = "/health", "/status"
 # Several other GET routes of the queue take or expire work, and `/work/metrics` blocks the event loop.
 WORK_HISTORY, MODEL_INVENTORY = "/work/history", "/models/inventory"
+# Other programs send this request. The collection only names it.
+FORCE_LEADER = "/election/force_leader"
 LOOPS, ELECTION_RESET = "/loops/status", "/election/reset"
 # A request for RingRift's `/health` starts a scan of its machine, unless one has finished in the last 5 s. If all nodes
 # send one at once, as many scans run in parallel. This route reports the name and the time from memory.

@@ -4,7 +4,7 @@
 """Queries orchestrators over HTTP. A failed request is reported as an error message in the result, not raised.
 
 An address is `host:port`, `[v6]:port` or `host` (port 8770). Proxies in the environment are ignored, because nodes
-connect to each other directly.
+connect to each other directly. Only a node with userspace Tailscale dials Tailscale addresses through its proxy.
 
 `api` has the routes. The token is never sent to another machine, because it would travel unencrypted.
 """
@@ -25,7 +25,8 @@ import time
 import typing as t
 
 from .._node import files, secrets
-from .._node.address import join_host_port, kind, split_host_port
+from .._node.address import TAILSCALE, join_host_port, kind, split_host_port
+from . import socks
 from .view import ErrorKind, Json
 
 DEFAULT_PORT = 8770
@@ -152,9 +153,16 @@ def _resolve(host: str, port: int, deadline: float) -> list[t.Any]:
     return t.cast("list[t.Any]", outcome)
 
 
-def _connect(address: str, deadline: float) -> socket.socket:
+def _connect(address: str, deadline: float, directly: bool = False) -> socket.socket:
     """Connect to the first of the host's addresses that accepts the connection. Raises OSError and ValueError."""
     host, port = split_host_port(address, DEFAULT_PORT)
+    proxy = None if directly or kind(host) != TAILSCALE else socks.tailscale_proxy()
+    if proxy:
+        try:
+            return socks.connect(proxy, host, port, _remaining_seconds(deadline))
+        except ConnectionRefusedError as error:
+            # That shows nothing about the other node.
+            raise OSError("Tailscale's proxy is not listening") from error
     last_error: OSError | None = None
     for family, socket_type, protocol, _name, socket_address in _resolve(host, port, deadline):
         sock = socket.socket(family, socket_type, protocol)
@@ -298,10 +306,12 @@ def keep_awake(address: str) -> None:
         threading.Thread(target=wake, daemon=True).start()
 
 
-def open_connection(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResult, socket.socket | None]:
+def open_connection(
+    address: str, timeout: float, keep: bool = False, directly: bool = False
+) -> tuple[ConnectResult, socket.socket | None]:
     """Open a TCP connection. With `keep`, also return its socket, which `get` closes."""
     try:
-        sock = _connect(address, time.monotonic() + timeout)
+        sock = _connect(address, time.monotonic() + timeout, directly)
     except (OSError, ValueError) as error:
         refused = isinstance(error, OSError) and error.errno in _REFUSAL_ERRNOS
         return ConnectResult(False, f"{address}: {str(error) or type(error).__name__}", refused, _kind_of(error)), None

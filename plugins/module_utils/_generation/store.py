@@ -17,9 +17,10 @@ from .._node import files, privileges
 from .._node.changes import Change
 from .._release.checkout import Checkout
 from .._release.layout import ReleaseError
+from .._ringrift.launch import TOKEN_FILE
 from .._starts import on_start_edit
 from .._starts.discovery import script_reader
-from . import entries, history, path_states, preflight, restored_state, text_edits
+from . import entries, history, path_states, preflight, restored_state, shared_folder, text_edits
 from .entries import CommandRequest, FileEntry, GenerationError
 from .history import History, Situation, Transition
 from .path_states import ABSENT, DIFF_FLAGS, HOSTS_FILE_SUFFIX, Diff, PathState, PathStates
@@ -96,6 +97,7 @@ class Store:
             raise GenerationError(errors)
         generation = generation or entries.generation_id(desired, remove)
         with self.storage.opened(check) as old_history:
+            takeover = None if check else shared_folder.take_over(entry["path"] for entry in desired)
             before, after = self._desired_states(desired, remove, check, writable_by)
             changed = path_states.changed_paths(before, after)
             current_record = history.current(old_history)
@@ -108,6 +110,7 @@ class Store:
             result = self._result(
                 before, after, current, previous, Change(f"wrote generation {current}", "files_written")
             )
+            result["done"] += [takeover] if takeover else []
             edited_sources = [path for path in changed if after[path].get("seeds")]
             # Git usually tracks these files, so the edit shows up in `git status` and can block a `git pull`.
             if edited_sources:
@@ -244,7 +247,8 @@ class Store:
         before: PathStates = {}
         after: PathStates = {}
         for path, state in transition.states.items():
-            if state["kind"] == "lost":
+            # RingRift's other services read its token file too.
+            if state["kind"] == "lost" or (state["kind"] == "absent" and path.endswith(TOKEN_FILE)):
                 continue
             current_state = self.storage.state_of(path, state["kind"] == "checkout")
             if not state.get("seeds") or (

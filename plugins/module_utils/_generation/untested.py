@@ -20,9 +20,17 @@ import os
 import stat
 import typing as t
 
-from .._node import files, formats, procfs
+from .._node import files, formats, procfs, secrets
 from .._node.privileges import Actor, current_actor
-from .._ringrift.launch import COORDINATOR_VARIABLE, NODE_ID_VARIABLE, SEED_VARIABLES, TOKEN_VARIABLE, VOTERS_VARIABLE
+from .._ringrift.launch import (
+    COORDINATOR_VARIABLE,
+    NODE_ID_VARIABLE,
+    SEED_VARIABLES,
+    TOKEN_FILE,
+    TOKEN_FILE_VARIABLE,
+    TOKEN_VARIABLE,
+    VOTERS_VARIABLE,
+)
 from .._starts import processes
 from .._starts.command_actions import MANAGED_HEADER
 from .._starts.environment_files import as_environment, format_environment, parse_environment_file
@@ -31,9 +39,9 @@ from .path_states import PathStates
 
 FORMAT = 1
 START, _COMMAND, _SETTINGS, _SECRETS, _NODE_CONF = "start", "command", "p2p.conf", "secrets.conf", "node.conf"
-_TOKEN = "cluster-token"
+_TOKENS = tuple(map(os.path.basename, secrets.TOKEN_FILES))
 # The start script and the files that it runs or reads, all in one folder.
-START_FILES = (START, _COMMAND, _SETTINGS, _SECRETS, _NODE_CONF, _TOKEN)
+START_FILES = (START, _COMMAND, _SETTINGS, _SECRETS, _NODE_CONF, *_TOKENS)
 _RECORD = "record.json"
 # The saved original command leaves these variables to the managed settings.
 _REPLACED_VARIABLES = (COORDINATOR_VARIABLE, VOTERS_VARIABLE, NODE_ID_VARIABLE, *SEED_VARIABLES)
@@ -201,11 +209,12 @@ def _variables(file: _File | None) -> dict[str, str]:
 
 def _from_managed_files(old: t.Mapping[str, _File], new: t.Mapping[str, _File]) -> dict[str, _File]:
     """Return the copies of the files of a generation."""
-    copies = {name: file for name, file in old.items() if name != _TOKEN}
-    if _SETTINGS in old and _TOKEN in old and old[_TOKEN] != new.get(_TOKEN):
+    copies = {name: file for name, file in old.items() if name not in _TOKENS}
+    used = os.path.basename(_variables(old.get(_SETTINGS)).get(TOKEN_FILE_VARIABLE) or TOKEN_FILE)
+    if _SETTINGS in old and used in _TOKENS and used in old and old[used] != new.get(used):
         # RingRift's orchestrator prefers the variable to the file, which will have another token.
-        token = format_environment({TOKEN_VARIABLE: old[_TOKEN].text.partition("\n")[0]})
-        copies[_SETTINGS] = old[_TOKEN]._replace(text=old[_SETTINGS].text + token)
+        token = format_environment({TOKEN_VARIABLE: old[used].text.partition("\n")[0]})
+        copies[_SETTINGS] = old[used]._replace(text=old[_SETTINGS].text + token)
     node_conf = old.get(_NODE_CONF)
     if node_conf and MANAGED_HEADER in node_conf.text and _COMMAND not in old and _NODE_CONF not in old[START].text:
         # systemd passes on the variables of the new file.

@@ -25,8 +25,9 @@ def untrusted_users(port: int) -> set[int] | None:
     if not users:
         return None
     users -= {0, os.geteuid()}
-    with contextlib.suppress(OSError):
-        users.discard(os.stat(secrets.TOKEN_FILE).st_uid)
+    for path in secrets.TOKEN_FILES:
+        with contextlib.suppress(OSError):
+            users.discard(os.stat(path).st_uid)
     if users:
         # systemd gives the service a copy of a token that only root can read.
         processes = filter(None, map(procfs.process, procfs.pids()))

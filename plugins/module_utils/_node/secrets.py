@@ -20,11 +20,13 @@ import re
 import typing as t
 import urllib.parse
 
-from .._ringrift.launch import PUBLIC_VARIABLES
+from .._ringrift.launch import PUBLIC_VARIABLES, TOKEN_FILE
 
 # These files hold the cluster's own secrets on a node.
-TOKEN_FILE = "/etc/ringrift/cluster-token"
+# Releases before 3.0.0 stored the token here. A node keeps that file until its files are written again.
+FORMER_TOKEN_FILE = "/etc/ringrift/cluster-token"
 PASSWORD_FILE = "/etc/ringrift/election-password"
+TOKEN_FILES = (TOKEN_FILE, FORMER_TOKEN_FILE)
 VARIABLES_FILE = "/etc/ringrift/secrets.conf"
 MASK = "********"
 

@@ -17,6 +17,7 @@ import typing as t
 
 from .._generation.original_command import OriginalCommand, render_script
 from .._node import command
+from .._ringrift.launch import VARIABLE_PREFIXES
 from .._starts.command_actions import basename, is_inner_script, runs_nothing
 from .._starts.environment_files import ASSIGNMENT
 from .._starts.shell_parser import ShellCommand, inner_scripts, join_path, parse_script
@@ -33,7 +34,7 @@ _SOURCES = (".", "source")
 # These programs leave no trace in the process that they start.
 _LAUNCHERS = ("exec", "env", "nohup")
 # The saved command also has the variables that systemd gives to every service, but none with these prefixes.
-_OPERATOR_PREFIXES = ("RINGRIFT_", "CUDA_")
+_OPERATOR_PREFIXES = (VARIABLE_PREFIXES[0], "CUDA_")
 
 
 def differs(

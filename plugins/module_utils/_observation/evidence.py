@@ -100,7 +100,7 @@ def collect(parameters: t.Mapping[str, t.Any], tree: files.Files | None = None) 
 
 def _prepare(node: ObservedNode) -> None:
     """Read the facts that the parts need, and all secrets that must be masked in them."""
-    for path in (secrets.TOKEN_FILE, secrets.PASSWORD_FILE):
+    for path in (*secrets.TOKEN_FILES, secrets.PASSWORD_FILE):
         for number, secret in enumerate((node.files.text(path, 65536) or "").split()):
             node.register_secrets({f"SECRET_{number}": secret})
     for assignment in parse_environment_file(node.files.text(secrets.VARIABLES_FILE, 65536) or ""):

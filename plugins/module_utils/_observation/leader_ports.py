@@ -5,31 +5,27 @@
 
 from __future__ import annotations
 
-import socket
-import struct
 import typing as t
-import urllib.parse
 
-from .._cluster import api, http, parallel
+from .._cluster import api, http, parallel, socks
 from .._cluster.view import Json, as_mapping
 from .._node import address
 from .._ringrift.launch import PROXY_VARIABLE
 from .._ringrift.layout import LOCAL_DOTENV
 from .._starts.environment_files import as_environment, parse_dotenv
-from . import process
+from . import process, software
 from .observed_node import ObservedNode
 from .schema import LeaderPort
 
 TIMEOUT = 2.0
 # The listed addresses are tried, then the node's own status is read, and then all addresses are tried again.
 TOTAL_TIMEOUT = 4 * TIMEOUT
-_SOCKS_VERSION, _NO_LOGIN, _PASSWORD_LOGIN, _CONNECT = 5, 0, 2, 1
-_IPV4, _HOST_NAME, _IPV6 = 1, 3, 4
 
 
 def probe(node: ObservedNode, leaders: t.Mapping[str, t.Sequence[str]]) -> dict[str, LeaderPort]:
     """Return the result for each possible leader. There is none if the node has a proxy of an unknown kind."""
-    proxy = _proxy(node)
+    # Today's RingRift only sends its heartbeats through the proxy, and not its requests for work.
+    proxy = "" if software.has_access_policy(node) else _proxy(node)
     if proxy and not proxy.startswith("socks5"):
         return {}
     listed = {name: addresses for name, addresses in leaders.items() if name != node.node_id}
@@ -76,44 +72,12 @@ def _errors(addresses: t.Sequence[str], proxy: str) -> list[str]:
 
 def _connect(target: str, proxy: str) -> str | None:
     if not proxy:
-        return http.try_connect(target, TIMEOUT).error
+        return http.open_connection(target, TIMEOUT, directly=True)[0].error
     try:
-        url = urllib.parse.urlsplit(proxy)
-        with socket.create_connection((url.hostname or "", url.port or 1080), TIMEOUT) as connection:
-            _socks_connect(connection, url, *address.split_host_port(target, http.DEFAULT_PORT))
+        socks.connect(proxy, *address.split_host_port(target, http.DEFAULT_PORT), TIMEOUT).close()
     except OSError as error:
         return f"{target} through its proxy: {error}"
     except ValueError:
         # The message could have a part of the proxy's password.
         return f"{target} through its proxy: {PROXY_VARIABLE} is invalid"
     return None
-
-
-def _socks_connect(connection: socket.socket, url: urllib.parse.SplitResult, host: str, port: int) -> None:
-    """Make a SOCKS5 proxy connect to a port (RFC 1928 and 1929). Raises OSError and ValueError."""
-
-    def exchange(request: bytes) -> int:
-        connection.sendall(request)
-        with connection.makefile("rb", 0) as stream:
-            reply = stream.read(1) + stream.read(1)
-        if len(reply) < 2:
-            raise OSError("it has closed the connection")
-        return reply[1]
-
-    def counted(text: str | None) -> bytes:
-        encoded = urllib.parse.unquote_to_bytes(text or "")
-        return bytes([len(encoded)]) + encoded
-
-    method = exchange(bytes([_SOCKS_VERSION, 2, _NO_LOGIN, _PASSWORD_LOGIN]))
-    if method == _PASSWORD_LOGIN:
-        method = exchange(b"\x01" + counted(url.username) + counted(url.password))
-    if method != _NO_LOGIN:
-        raise OSError("it has rejected the login")
-    if not address.is_ip_address(host):
-        destination = bytes([_HOST_NAME]) + counted(host)
-    elif ":" in host:
-        destination = bytes([_IPV6]) + socket.inet_pton(socket.AF_INET6, host)
-    else:
-        destination = bytes([_IPV4]) + socket.inet_aton(host)
-    if code := exchange(bytes([_SOCKS_VERSION, _CONNECT, 0]) + destination + struct.pack("!H", port)):
-        raise OSError(f"it could not connect (SOCKS reply {code})")

@@ -16,12 +16,14 @@ from .._service import cordon, internal_jobs, job_processes
 from .._starts import tokens
 from . import host, job_times, journal, leader_ports, process, software
 from .observed_node import ObservedNode
-from .schema import Health, ProbeName
+from .schema import Health, ProbeName, Seeds
 
 if t.TYPE_CHECKING:
     from .._cluster.http import ConnectResult
     from .._cluster.probe import NodeReport, ObserverWatch
     from .._cluster.view import Json
+
+SEED_TIMEOUT, MAX_BUILT_IN_SEEDS = 1.0, 20
 
 
 def _start_query(
@@ -59,14 +61,15 @@ def start_probes(node: ObservedNode) -> None:
         _start_query(node, "view", timeout, sample_view, process.own_address(node), watch)
         for name, addresses in (node.parameters.get("others") or {}).items():
             watch = new_watch(name, expected, window)
-            _start_query(node, "others", timeout, _query_other_node, node, name, addresses, watch, of=name)
+            usable = _usable(node, addresses) or addresses
+            _start_query(node, "others", timeout, _query_other_node, node, name, usable, watch, of=name)
 
 
 def start_candidate_probes(node: ObservedNode) -> None:
     """Start probing the candidates in the background. They probably run the same software as this node."""
     from .._cluster import probe
 
-    candidates = node.parameters.get("candidates")
+    candidates = _usable(node, node.parameters.get("candidates") or ())
     if "candidates" in node.requested_probes and candidates:
         on_tailscale = any(address.is_tailscale(local_address) for local_address in host.addresses(node))
         # If the folder hangs, the probe of the software reports that, and the candidates are still probed.
@@ -76,11 +79,37 @@ def start_candidate_probes(node: ObservedNode) -> None:
         _start_query(node, "candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, query, candidates, on_tailscale)
     if "candidates" in node.requested_probes and (leaders := node.parameters.get("leaders")):
         timeout = 3 * leader_ports.TOTAL_TIMEOUT
+        leaders = {name: _usable(node, addresses) or addresses for name, addresses in leaders.items()}
         _start_query(node, "candidates", timeout, leader_ports.probe, node, leaders, of="leaders")
+
+
+def _usable(node: ObservedNode, addresses: t.Sequence[str]) -> list[str]:
+    """Return the addresses that the node's RingRift can use. The controller lists them before it knows its version."""
+    public = [text for text in addresses if address.kind(address.split_host_port(text, node.port)[0]) == address.PUBLIC]
+    is_restricted = bool(public) and node.run_with_timeout(
+        "orchestrator", lambda: software.has_access_policy(node), False
+    )
+    return [text for text in addresses if not (is_restricted and text in public)]
 
 
 def _has_earlier_code(node: ObservedNode) -> bool:
     return installed.orchestrator_kind(node.files, node.folder) == "field" and not software.has_access_policy(node)
+
+
+def seeds(node: ObservedNode) -> Seeds:
+    """Report the seeds. Today's RingRift sends its token to the built-in ones, so a node that watches tries those."""
+    from .._cluster import http, parallel
+
+    def answering(addresses: t.Sequence[str]) -> list[str]:
+        attempts = parallel.map_in_threads(lambda seed: http.try_connect(seed, SEED_TIMEOUT), addresses, len(addresses))
+        return [seed for seed, attempt in zip(addresses, attempts) if attempt.opened]
+
+    found = software.seeds(node)
+    built_in = [seed for literal in found["literals"] if literal["in_effect"] for seed in literal["entries"]]
+    built_in = list(filter(address.is_tailscale, built_in))[:MAX_BUILT_IN_SEEDS]
+    if built_in and node.parameters.get("expected") and software.has_access_policy(node):
+        _start_query(node, "seeds", 5 * SEED_TIMEOUT, answering, built_in)
+    return found
 
 
 def _query_other_node(
@@ -167,6 +196,7 @@ def collect_results(node: ObservedNode) -> None:
         observation["leader_models"] = {name: one.models for name, one in reports.items() if one.models is not None}
         observation["self_reports"] = {name: probed.condition for name, probed in reports.items() if probed.condition}
         observation["stalls"] = {name: list(probed.stalls) for name, probed in reports.items() if probed.stalls}
+    observation["seeds"]["answering"] = results.get(("seeds", "")) or []
     observation["leader_ports"] = results.get(("candidates", "leaders")) or {}
     if results.get(("candidates", "")):
         from .._cluster import probe

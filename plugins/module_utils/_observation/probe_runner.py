@@ -57,7 +57,7 @@ PROBES = (
     Probe("coordinator_environment", startup_probes.coordinator_environment),
     Probe("orchestrator", software.orchestrator, INTERPRETER_TIMEOUT + PROBE_TIMEOUT),
     Probe("offered", software.remote_revision, REMOTE_TIMEOUT + PROBE_TIMEOUT, part_of="orchestrator"),
-    Probe("seeds", software.seeds),
+    Probe("seeds", network.seeds),
     Probe("hosts_file", software.hosts_file),
     Probe("protection", protection.protection, part_of="service"),
     Probe("journal", journal.journal, part_of="service"),

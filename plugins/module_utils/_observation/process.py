@@ -183,10 +183,12 @@ def reported_processes(node: ObservedNode) -> list[dict[str, t.Any]]:
 
 def identity(node: ObservedNode) -> Identity:
     """Report the name that the orchestrator uses in the cluster, and the sources that disagree with it."""
+    from .._cluster import api
+
     default = as_environment(parse_dotenv(node.files.text("/etc/default/ringrift-p2p", 65536) or ""))
     health = node.observation["health"]
     sources: list[tuple[identities.Source, str, str | None]] = [
-        ("health", "GET /health", health["node_id"] if health else None),
+        ("health", f"GET {api.HEALTH}", health["node_id"] if health else None),
         ("node_id_file", "/etc/ringrift/node-id", node.files.text("/etc/ringrift/node-id", 4096)),
         ("default_file", "NODE_ID in /etc/default/ringrift-p2p", default.get("NODE_ID")),
         ("hostname", "host name", socket.gethostname()),

@@ -364,6 +364,8 @@ class Seeds(t.TypedDict):
     environment: dict[str, str]
     literals: list[SeedList]
     effective: list[str]
+    # These built-in seeds of today's RingRift accept connections. Only the nodes that watch the cluster try them.
+    answering: list[str]
 
 
 class LastChange(t.TypedDict):

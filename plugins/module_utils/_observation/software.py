@@ -319,6 +319,7 @@ def seeds(node: ObservedNode) -> Seeds:
         "environment": seed_variables,
         "literals": literals,
         "effective": effective_seeds(command_line, seed_variables, literals, read_names),
+        "answering": [],
     }
 
 

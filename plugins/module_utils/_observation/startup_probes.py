@@ -17,7 +17,7 @@ from .._ringrift.launch import COORDINATOR_VARIABLE
 from .._ringrift.layout import USUAL_LOGS
 from .._service import job_processes, keeper, on_start, survival
 from .._service import service_status as services
-from .._starts import discovery, exec_start_pre, invocation, processes, systemctl
+from .._starts import discovery, invocation, processes, systemctl, unit_commands
 from .._starts.command_actions import parse_start_command
 from .._starts.mechanisms import CoordinatorEntry, Mechanism, coordinator_settings, primary_mechanism
 from .._starts.systemd import parse_unit, unit_settings
@@ -263,7 +263,10 @@ def _systemd_service(node: ObservedNode, unresponsive: bool) -> Service:
     operator_texts = [
         node.files.text(path) or "" for path in _unit_files(properties) if not path.endswith(f"/{DROP_IN}")
     ]
-    state["start_pre"] = exec_start_pre.harmless_commands(operator_texts, node.service)
+    state["start_pre"] = unit_commands.harmless_commands(operator_texts, node.service, read=node.files.text)
+    state["stop_commands"] = unit_commands.filtered_stop_commands(operator_texts, node.service, node.files.text)
+    all_texts = [node.files.text(path) or "" for path in _unit_files(properties)]
+    state["has_harmful_stop"] = bool(unit_commands.filtered_stop_commands(all_texts, node.service, node.files.text))
     state["ignored_start"] = _ignored_start(node, _unit_files(properties))
     _add_keeper(node, state, keeper.of_unit(properties, node.files.root or "/"))
     has_notified = properties.get("Type", "").startswith("notify") and state["pid"] is not None and state["active"]

@@ -39,6 +39,8 @@ RECOVERY_INTERVAL_VARIABLE = "RINGRIFT_CLUSTER_P2P_RECOVERY_INTERVAL"
 # The orchestrator takes its token from `--auth-token`, or else from the first of these.
 TOKEN_VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN"
 TOKEN_FILE_VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE"
+# Without either, today's orchestrator reads this file, as RingRift's other services do.
+TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
 
 # The orchestrator looks for its seeds in these variables.
 SEED_LISTS = (

@@ -109,10 +109,6 @@ class Context:
                 }
             )
 
-    def running_token(self) -> str | None:
-        """Return the token with which the node's orchestrator was started. The stored one may be newer."""
-        return tokens.for_request(self.parameters["port"], None)
-
     def token(self) -> str | None:
         """Return the cluster token to send to the node's orchestrator."""
         return tokens.for_request(self.parameters["port"], self.parameters["token_file"])

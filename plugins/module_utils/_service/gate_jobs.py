@@ -91,7 +91,7 @@ class JobCheck:
 
         def read_loops() -> Json | None:
             address = node.voters.own_address
-            code, body, error = api.loops(address, internal_jobs.LOOPS_TIMEOUT, node.running_token, node.web)
+            code, body, error = api.loops(address, internal_jobs.LOOPS_TIMEOUT, node.token, node.web)
             message = f"could not read {api.LOOPS} of {error}; only the log shows whether a result has been reported"
             if code == api.UNAUTHORIZED and message not in node.result["done"]:
                 node.result["done"].append(message)

@@ -121,7 +121,7 @@ class Stop:
             # Only one process responds on the port. Another one may be saving its data.
             if len(remaining) == 1 and not is_overdue and node.clock.now() >= next_check:
                 if self._may_kill_early and stuck_shutdown.is_stuck(
-                    node.web, node.voters.own_address, node.clock.now() - began, node.running_token
+                    node.web, node.voters.own_address, node.clock.now() - began, node.token
                 ):
                     is_overdue, timeout = True, round(node.clock.now() - began)
                 next_check = node.clock.now() + stuck_shutdown.CHECK_INTERVAL

@@ -12,12 +12,13 @@ from .._generation.managed_files import RECORDS_FOLDER, SUPERVISORS
 from .._node import command, files, procfs
 from .._node.changes import Change
 from .._starts import processes
+from .._starts.unit_commands import stop_drop_in
 from . import job_scopes, keeper, local_processes
 from .manager import output_of, run
 from .on_start import OnStart, running
 
 _UNIT = f"{command.SERVICE_NAME}.service"
-_RUNTIME_DROP_IN = f"/run/systemd/system/{_UNIT}.d/zzz-ringrift-p2p-stop.conf"
+_RUNTIME_DROP_IN = stop_drop_in(_UNIT)
 # The stop commands of the node's own unit may kill any orchestrator.
 _WITHOUT_STOP_COMMANDS = b"[Service]\nExecStop=\nExecStopPost=\n"
 _TIMEOUT = 30.0

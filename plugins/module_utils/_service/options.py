@@ -44,7 +44,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "start_timeout": {"type": "float", "default": 180},
     "join_timeout": {"type": "float", "default": 180},
     "request_timeout": {"type": "float", "default": 3},
-    "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
+    "token_file": {"type": "path", "default": "/etc/ringrift/cluster_auth_token", "no_log": False},
     "expected_generation": {"type": "str"},
     "state_dir": {"type": "path", "default": "/var/lib/ringrift-p2p/generations"},
     "run": {"type": "str"},

@@ -67,6 +67,10 @@ class Service(t.TypedDict):
     keeper: KeeperState | None
     # The operator's `ExecStartPre=` commands that may stay. None if all may.
     start_pre: list[str] | None
+    # The same for `ExecStop=` and `ExecStopPost=`. A key is missing if all of its commands may stay.
+    stop_commands: dict[str, list[str]]
+    # With its drop-ins as they are, a stop would run one of the other commands.
+    has_harmful_stop: bool
     # The operator's file with an edited `ExecStart=`, which the managed drop-in overrides.
     ignored_start: str | None
 

@@ -6,10 +6,12 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import typing as t
 
+from .._node import files
 from .._node.files import Files
-from .._starts import discovery, systemctl
+from .._starts import discovery, systemctl, unit_commands
 from .._starts.mechanisms import primary_mechanism
 from . import keeper, service_status
 from .job_scopes import CGROUP_KILL_MODES
@@ -23,13 +25,13 @@ _PROPERTIES = ",".join(
 
 def successor(
     service: str,
-    files: Files | None = None,
+    tree: Files | None = None,
     show: t.Callable[[list[str]], dict[str, systemctl.UnitProperties]] = systemctl.systemd_units,
 ) -> str | None:
     """Return the unit that would start an orchestrator at boot, or None. Raises OSError."""
-    files = files or Files()
-    units = show(discovery.unit_names(files, service))
-    startup = discovery.discover(files, service, False, units, {})
+    tree = tree or Files()
+    units = show(discovery.unit_names(tree, service))
+    startup = discovery.discover(tree, service, False, units, {})
     chosen = primary_mechanism(startup.mechanisms, service)
     return chosen.name if chosen and chosen.kind == "unit" and chosen.active else None
 
@@ -91,7 +93,21 @@ class Systemd:
 
     def stop(self, timeout: float) -> None:
         """Stop the unit and wait until it is inactive. Raises ServiceError after `timeout` seconds."""
+        self._filter_stop_commands()
         self._systemctl("stop", self.name, timeout=timeout)
+
+    def _filter_stop_commands(self) -> None:
+        """Keep the unit's harmful stop commands from running until its next start, or the next boot."""
+        properties, tree = self._properties(), Files()
+        paths = [properties.get("FragmentPath", ""), *properties.get("DropInPaths", "").split()]
+        texts = [tree.text(path) or "" for path in paths if path]
+        filtered = unit_commands.filtered_stop_commands(texts, self.name[: -len(".service")], tree.text)
+        if filtered:
+            lines = [f"{key}={command}\n" for key, commands in filtered.items() for command in ("", *commands)]
+            files.make_folders(os.path.dirname(unit_commands.stop_drop_in(self.name)))
+            files.write(unit_commands.stop_drop_in(self.name), "".join(["[Service]\n", *lines]).encode(), 0o644)
+        if filtered or properties.get("NeedDaemonReload") == "yes":
+            self._systemctl("daemon-reload")
 
     def reload(self) -> None:
         """Make the keeper restart the orchestrator, without waiting for it."""
@@ -102,6 +118,11 @@ class Systemd:
         """Start the unit without waiting. Clear earlier failures first, because they could prevent the start."""
         with contextlib.suppress(ServiceError):
             self._systemctl("reset-failed", self.name)
+        with contextlib.suppress(ServiceError, OSError):
+            if os.path.exists(unit_commands.stop_drop_in(self.name)):
+                files.remove(unit_commands.stop_drop_in(self.name))
+                files.remove_empty_folder(os.path.dirname(unit_commands.stop_drop_in(self.name)))
+                self._systemctl("daemon-reload")
         self._systemctl("start", "--no-block", self.name)
 
     def enable(self) -> None:

@@ -23,7 +23,7 @@ from .._ringrift.layout import DOTENV_FILES, ENVIRONMENT_FILES
 from .command_actions import StartCommand, find_actions
 from .cron import parse_crontab
 from .environment_files import as_environment, parse_dotenv, parse_environment_file
-from .invocation import updates_source
+from .invocation import tests_update_switch, updates_source
 from .mechanisms import CoordinatorEntry, Mechanism, SelfUpdate, StartupConfiguration
 from .on_start_edit import with_block
 from .shell_parser import ReadFile, join_path, parse_script
@@ -198,6 +198,8 @@ class _MechanismReader:
     def _record_self_updates(self, paths: t.Iterable[str]) -> None:
         for path, number, line in self._lines(paths, "git"):
             update: SelfUpdate = {"location": path, "line": number, "command": line.strip()}
+            if tests_update_switch(self.files.text(path) or ""):
+                continue
             if updates_source(line) and update not in self.startup.self_updates:
                 self.startup.self_updates.append(update)
 

@@ -8,6 +8,8 @@ from __future__ import annotations
 import re
 import typing as t
 
+from .._ringrift.launch import UPDATE_VARIABLE
+
 DEFAULT_PORT = 8770
 
 
@@ -66,3 +68,8 @@ _UPDATE = re.compile(r"\bgit\b[^|;&\n]*\b(pull|reset\s+--hard|checkout\s+(-f|--f
 def updates_source(text: str) -> bool:
     """Return whether a command updates a git checkout, such as `git pull` or `git reset --hard`."""
     return bool(_UPDATE.search(text))
+
+
+def tests_update_switch(text: str) -> bool:
+    """Return whether a script or unit reads RingRift's switch for updates, so that it only updates if that is on."""
+    return bool(re.search(rf"^[^#\n]*\$\{{?{UPDATE_VARIABLE}\b", text, re.MULTILINE))

@@ -16,6 +16,7 @@ import typing as t
 
 from .._locks.content import ORCHESTRATOR_LOCK
 from .._node import command, procfs, secrets
+from .._ringrift.launch import VARIABLE_PREFIXES
 from . import invocation
 from .command_actions import parse_start_command
 
@@ -91,7 +92,7 @@ class Termination(t.TypedDict):
 
 def public_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
     """Return the variables of a process that concern the orchestrator, without secrets."""
-    names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name == "PYTHONPATH"]
+    names = [name for name in environment if name.startswith(VARIABLE_PREFIXES) or name == "PYTHONPATH"]
     return secrets.mask_environment({name: environment[name] for name in names})
 
 

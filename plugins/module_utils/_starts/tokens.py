@@ -15,8 +15,8 @@ from .._cluster import http
 from .._node import listeners, procfs
 from .._node.files import TEXT_LIMIT, Files
 from .._node.privileges import Actor, acting_as
-from .._ringrift.launch import TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
-from .._ringrift.layout import LOCAL_DOTENV
+from .._ringrift.launch import TOKEN_FILE, TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
+from .._ringrift.layout import ACCESS_POLICY, LOCAL_DOTENV, SCRIPT
 from . import invocation, processes
 from .command_actions import parse_start_command
 from .environment_files import as_environment, parse_dotenv
@@ -25,11 +25,13 @@ _MAX_FILE_SIZE = 65536
 
 
 def configured(files: Files, argument: str | None, environment: t.Mapping[str, str], folder: str | None) -> str | None:
-    """Return the token from `--auth-token`, the variables, or the `.env.local` in the orchestrator's folder."""
+    """Return the token from `--auth-token`, the variables, the folder's `.env.local`, or RingRift's token file."""
     dotenv = files.text(f"{folder}/{LOCAL_DOTENV}", _MAX_FILE_SIZE) if folder else None
     variables = {**as_environment(parse_dotenv(dotenv or "")), **environment}
     token = (argument or variables.get(TOKEN_VARIABLE) or "").strip()
     path = variables.get(TOKEN_FILE_VARIABLE)
+    is_earlier = files.is_file(f"{folder}/{SCRIPT}") and not files.is_file(f"{folder}/{ACCESS_POLICY}")
+    path = path or (None if is_earlier else TOKEN_FILE)
     if token or not path:
         return token or None
     return from_file(files, path if path.startswith("~") else posixpath.join(folder or "/", path))
@@ -47,11 +49,11 @@ def from_legacy_file(files: Files, environment: t.Mapping[str, str]) -> str | No
 
 
 def for_request(port: int, token_file: str | None) -> str | None:
-    """Return the token to send to this node's orchestrator: the stored one, or else the one that it runs with.
+    """Return the token to send to this node's orchestrator: the one that it runs with, or else the stored one.
 
     The result is None if whoever listens on the port must not get the token.
     """
-    token = http.read_token(token_file) or of_running_orchestrator(port)
+    token = of_running_orchestrator(port) or http.read_token(token_file)
     return token if token and may_be_sent(token, port) else None
 
 
@@ -72,7 +74,7 @@ def _known_to(uid: int) -> t.Iterator[str | None]:
 
 
 def of_running_orchestrator(port: int) -> str | None:
-    """Return the token of the orchestrator on this port, for nodes on which no run has stored one."""
+    """Return the token of the orchestrator on this port."""
     for process in _local_orchestrators():
         if (_options(process)["port"] or invocation.DEFAULT_PORT) == port:
             return _of_process(process, Files())

@@ -7,6 +7,7 @@ import itertools
 import re
 import typing as t
 
+from ...module_utils._cluster import api
 from ...module_utils._cluster.stall_watch import STALL_SECONDS
 from ...module_utils._node import secrets
 from ...module_utils._observation import logged_errors, orchestrator_log
@@ -20,7 +21,7 @@ SILENCE_SECONDS = 25.0
 # Unless this many probes were on time, they may come from another program with a longer interval.
 MIN_PUNCTUAL_PROBES = 3
 _ENTRY = re.compile(r"(?:[,.](?P<milliseconds>\d{3}))? - aiohttp\.access - \w+ - (?P<text>.*)")
-_OWN_PROBE = re.compile(r'127\.0\.0\.1 .*"GET /health HTTP/1\.1" .* aiohttp/')
+_OWN_PROBE = re.compile(rf'127\.0\.0\.1 .*"GET {api.HEALTH} HTTP/1\.1" .* aiohttp/')
 # A refusal is quoted for this many seconds.
 RECENT_SECONDS = 300.0
 

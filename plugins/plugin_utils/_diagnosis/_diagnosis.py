@@ -88,7 +88,7 @@ def _with_possible_repairs(findings: t.Sequence[Finding], view: ClusterView) -> 
         finding if allowed.get(finding["code"], True) else _findings.without_repair(finding)
         for finding in _voters.with_replacements(findings, view)
     ]
-    return _repairs.without_futile_repairs(_failed_probes.without_blind_repairs(permitted, view))
+    return _repairs.without_futile_repairs(_failed_probes.without_blind_repairs(permitted, view), view.observed)
 
 
 def _for_output(findings: t.Sequence[Finding], view: ClusterView) -> list[Finding]:

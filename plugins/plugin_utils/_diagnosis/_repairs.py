@@ -13,8 +13,9 @@ from ...module_utils._observation.schema import Observation
 from .._findings import _catalogue, _findings
 from .._findings._catalogue import Cause, Code, Trait
 from .._findings._findings import Finding
+from .._findings._tailscale import OFF_TAILSCALE
 from .._node_files import _paths
-from .._observation import _failure_detector
+from .._observation import _failure_detector, _features
 from .._observation._facts import has_file, process_age, responds
 from .._observation._status import HealthStatus
 from ._types import NodeTarget, RequiredWork
@@ -150,7 +151,7 @@ def required_work(
     # A stale lock may be the only cause, because root can write to reserved disk space that does not count as free.
     not_joining |= {node for node in failing if "STALE_LOCK" not in codes[node]}
     stuck = {node for node in not_joining if _failure_detector.has_full_disk(observations[node])}
-    stuck |= _nodes_with_futile_restart(findings)
+    stuck |= _nodes_with_futile_restart(findings, observations)
     configure, restart, down, forced = (nodes - stuck for nodes in (configure, restart, down, forced))
     return {
         "configure": sorted(configure),
@@ -160,28 +161,32 @@ def required_work(
     }
 
 
-def _nodes_with_futile_restart(findings: t.Iterable[Finding]) -> set[str]:
+def _nodes_with_futile_restart(findings: t.Iterable[Finding], observations: t.Mapping[str, Observation]) -> set[str]:
     causes: dict[str, set[Cause]] = {}
     for finding in findings:
         if finding["node"]:
             causes.setdefault(finding["node"], set()).add(finding["cause_name"])
-    return {node for node in causes if _restart_is_futile(causes[node])}
+    features = _features.of_nodes(causes, observations)
+    return {node for node in causes if _restart_is_futile(causes[node], features[node].listens_on_tailscale_only)}
 
 
-def _restart_is_futile(causes: t.Collection[Cause]) -> bool:
+def _restart_is_futile(causes: t.Collection[Cause], needs_tailscale: bool) -> bool:
     """Return whether an operator has to intervene before the node can join, however it is configured."""
     codes = set(map(_catalogue.code_of, causes))
     if "PORT_TAKEN" in codes:
         return True
+    if needs_tailscale:
+        is_cut_off = {"NOT_CONNECTED", "OVERLAY_DOWN.needs_interface"} <= set(causes)
+        return is_cut_off or not OFF_TAILSCALE.isdisjoint(causes)
     # With other seeds or a relay, the node may join over public addresses.
     cut_off = "NOT_CONNECTED" in codes and Trait.JOINING.codes.isdisjoint(codes)
     blocking = map(_catalogue.code_of, filter(_catalogue.prevents_joining, causes))
     return cut_off and any(_catalogue.CATALOGUE[code].symptom_of == "tailscale" for code in blocking)
 
 
-def without_futile_repairs(findings: t.Sequence[Finding]) -> list[Finding]:
+def without_futile_repairs(findings: t.Sequence[Finding], observations: t.Mapping[str, Observation]) -> list[Finding]:
     """Return the findings without the promise of a repair for nodes that a restart would not bring back."""
-    futile, updated = _nodes_with_futile_restart(findings), []
+    futile, updated = _nodes_with_futile_restart(findings, observations), []
     for finding in findings:
         if finding["repair"] in ("restart", "configure") and finding["node"] in futile:
             finding = _findings.with_obstacle(finding, "restart_is_futile")

@@ -64,6 +64,7 @@ RULES: tuple[Rule, ...] = (
     _membership.check_revisions,
     _seeds.find,
     _seeds.check_plan,
+    _seeds.check_built_in,
     _relays.find,
     _relays.check_advertised,
     _relays.check_nat,

@@ -15,7 +15,7 @@ Cause = t.Literal[
     "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
     "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
     "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "SEED_RETIRED.listed", "SEED_RETIRED.dialled",
-    "PORT_OPEN",
+    "PORT_OPEN", "SEED_FOREIGN",
 ]  # fmt: skip
 
 _NO_SEED = Entry(
@@ -119,6 +119,14 @@ CAUSES: dict[Cause, Entry] = {
         "Restart it, because it only reads its seeds at its start. Whoever rents that address next gets the "
         "heartbeats, with the token.",
         first=RESTART_NODE,
+    ),
+    "SEED_FOREIGN": Entry(
+        "high",
+        "A machine that is no member gets the cluster token, because it has a built-in seed address",
+        "Remove the machine with the address <address> in Tailscale's admin console. No setting removes RingRift's "
+        "built-in seeds.",
+        "If the machine is not yours, also replace the cluster token.",
+        first=DIAGNOSE,
     ),
     "SEEDS_REFUSED": Entry(
         "high",

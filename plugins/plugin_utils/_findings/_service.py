@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ...module_utils._cluster import api
 from ...module_utils._ringrift.launch import HEALER_SWITCHES
 from ._entry import DIAGNOSE, ROLLBACK, SHOW_LOG, UPDATE, Entry, node_command
 
@@ -101,9 +102,9 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "STATUS_UNREADABLE": Entry(
         "high",
-        "The orchestrator responds, but its /status cannot be read",
+        f"The orchestrator responds, but its {api.STATUS} cannot be read",
         "Fix the error in the evidence, or in the orchestrator's log. Runs do not restart a node for this.",
-        "Without /status, runs cannot see which heartbeats the node receives.",
+        f"Without {api.STATUS}, runs cannot see which heartbeats the node receives.",
         first=node_command(
             "curl -sS -m 10 -o /dev/null -w %{http_code},%{size_download} http://127.0.0.1:8770/status", "reads"
         ),

@@ -12,6 +12,7 @@ Cause = t.Literal[
     "OVERLAY_DOWN.other_address", "OVERLAY_DOWN.userspace", "OVERLAY_STOPPED", "OVERLAY_OFFLINE.no_control_server",
     "OVERLAY_OFFLINE.still_connected", "OVERLAY_OFFLINE.starting", "OVERLAY_OFFLINE.no_traffic",
     "OVERLAY_OFFLINE.address_lost", "OVERLAY_KEY_EXPIRED", "OVERLAY_KEY_EXPIRING", "OVERLAY_NOT_APPROVED",
+    "OVERLAY_DOWN.required", "OVERLAY_DOWN.needs_interface",
 ]  # fmt: skip
 
 TAILSCALE_STATUS = node_command("tailscale status", "reads")
@@ -43,6 +44,23 @@ CAUSES: dict[Cause, Entry] = {
         "The node should be on Tailscale, which is not installed",
         "Install it and run `tailscale up`, or correct the entry in the hosts file.",
         first=DIAGNOSE,
+    ),
+    "OVERLAY_DOWN.required": Entry(
+        "high",
+        "The node cannot join without Tailscale, because RingRift listens nowhere else",
+        "Put the machine on Tailscale with this command, using an auth key from Tailscale's admin console. Then run "
+        "`setup`. A container needs /dev/net/tun and the capability NET_ADMIN for that.",
+        first=node_command("tailscale up --auth-key=<key>", "changes"),
+        prevents_joining=True,
+    ),
+    "OVERLAY_DOWN.needs_interface": Entry(
+        "high",
+        "RingRift can't claim work through Tailscale in userspace mode",
+        "Give the container /dev/net/tun and the capability NET_ADMIN, and run tailscaled without "
+        "`--tun=userspace-networking`. If the provider does not allow that, rent a virtual machine instead.",
+        "RingRift only sends heartbeats through Tailscale's proxy, and with PySyncObj 0.3.17 even those fail.",
+        first=node_command("ls -l /dev/net/tun", "reads"),
+        prevents_joining=True,
     ),
     "OVERLAY_DOWN.logged_out": Entry(
         "high",
@@ -121,3 +139,11 @@ CAUSES: dict[Cause, Entry] = {
         prevents_joining=True,
     ),
 }
+# With these causes, Tailscale carries none of the node's traffic until the operator acts.
+OFF_TAILSCALE: frozenset[Cause] = frozenset(
+    cause
+    for cause, entry in CAUSES.items()
+    if entry.severity == "high"
+    and not entry.repair
+    and cause not in ("OVERLAY_KEY_EXPIRING", "OVERLAY_DOWN.needs_interface")
+)

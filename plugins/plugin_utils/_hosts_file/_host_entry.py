@@ -149,6 +149,7 @@ class Entry:
             "path": values.get("ringrift_path"),
             "venv_activate": values.get("venv_activate"),
             "userspace_tailscale": bool(values.get("needs_userspace_tailscale")),
+            "tailscale_only": False,
             "maintenance": _booleans.enabled_reason("p2p_maintenance", values.get("p2p_maintenance")),
             "entry": self.node.data,
             "lines": self.node.lines,

@@ -24,6 +24,7 @@ from ...module_utils._service import job_processes
 from ...module_utils._service.operation import ServiceControl
 from ...module_utils._starts import managed_options
 from .._base._node_plan import NodePlan
+from .._observation import _features
 from .._observation._facts import file_digest, file_mode, has_file
 from . import (
     _drop_in,
@@ -47,6 +48,21 @@ ON_START_HOOK = f"if [ -x {_paths.ON_START} ]; then\n    {_paths.ON_START} || tr
 # `DesiredNode.depends_on` covers different values. Nodes with an older prefix are then not restarted for the new
 # identity. Instead, their running process is compared with the settings.
 IDENTITY_PREFIX, CONTAINER_IDENTITY_PREFIX = "4-", "5-"
+
+
+def token_entry(token: str, user: str, observation: Observation) -> FileEntry:
+    """Return the entry for RingRift's token file. Its other services read that as the user who owns the checkout."""
+    paths = (_paths.TOKEN, observation["hosts_file"]["path"] or "")
+    current, of_checkout = (
+        observation["files"][path]["owner"] if path in observation["files"] else None for path in paths
+    )
+    owner = next((name for name in (current, user, of_checkout) if name not in (None, "root")), user)
+    return {"path": _paths.TOKEN, "secret": token, "owner": owner}
+
+
+def _with_former_path(value: str) -> str:
+    """Return the token's path as earlier releases had it in the identity, so that its move restarts no node."""
+    return _paths.FORMER_TOKEN if value == _paths.TOKEN else value
 
 
 @dataclasses.dataclass(eq=False, repr=False)
@@ -175,7 +191,7 @@ class DesiredNode:
     def secrets(self) -> list[FileEntry]:
         """Return the files that hold secrets."""
         token, user = self.settings["cluster_token"], self.settings["user"]
-        entries: list[FileEntry] = [{"path": _paths.TOKEN, "secret": token, "owner": user}] if token else []
+        entries: list[FileEntry] = [token_entry(token, user, self.observation)] if token else []
         # The unit of an earlier release does not start without this file.
         needed = self.systemd and self.observation["written"]["files"].get(_paths.SECRETS)
         if self.secret_environment or needed:
@@ -218,9 +234,9 @@ class DesiredNode:
 
         A release is never edited, because its digest would change. In a checkout that gets updates, an edit would be
         lost. In both cases the seeds on the command line and in the environment are enough, because they are dialled
-        first.
+        first. Today's RingRift is never edited, because it can't use public seeds.
         """
-        peers = self.plan["peers"]
+        peers = [] if _features.of(self.observation).listens_on_tailscale_only else self.plan["peers"]
         if self.runs_release or self.code_update or self.software["self_updating"] or not peers:
             return []
         editable = [literal["file"] for literal in self.observation["seeds"]["literals"] if not literal["refusal"]]
@@ -248,7 +264,9 @@ class DesiredNode:
         may_wait = set(HEALER_SWITCHES) - settings["environment"].keys()
         return {
             "start": [None, settings["port"], plan["advertise_host"], {"arguments": self.arguments()}],
-            "environment": {name: value for name, value in self.environment().items() if name not in may_wait},
+            "environment": {
+                name: _with_former_path(value) for name, value in self.environment().items() if name not in may_wait
+            },
             "manager": [
                 settings["service_manager"],
                 settings["user"],
@@ -260,7 +278,7 @@ class DesiredNode:
             # Earlier releases had the settings of a replaced unit here.
             "limits": [settings["sandbox"], self.has_firewall, []],
             "locks": settings["stale_lock_paths"],
-            "secrets": [[entry["path"], _rendering.digest_of(entry)] for entry in self.secrets()],
+            "secrets": [[_with_former_path(entry["path"]), _rendering.digest_of(entry)] for entry in self.secrets()],
             "release": release,
             "hosts_file": plan["hosts_digest"],
             # The hosts file is read at each start, and only its voters matter.
@@ -297,7 +315,10 @@ class DesiredNode:
     def _files_changed(self, written: t.Mapping[str, str | None]) -> bool:
         """Return whether files differ from what was `written`, or have modes that are too permissive."""
         # The unit of an earlier release, and the files that it reads, now count as the node's original ones.
-        operator_owned = (_paths.UNIT, _paths.NODE_CONF, _original_startup.LEGACY_DROP_IN_PATH) if self.systemd else ()
+        operator_owned: tuple[str, ...] = (
+            (_paths.UNIT, _paths.NODE_CONF, _original_startup.LEGACY_DROP_IN_PATH) if self.systemd else ()
+        )
+        operator_owned += () if self.settings["cluster_token"] else (_paths.TOKEN,)
         if any(
             file_digest(self.observation, path) != sha256
             for path, sha256 in written.items()
@@ -357,7 +378,8 @@ class DesiredNode:
             self.systemd,
         )
         needs_name = not (files_are_current or self.systemd)
-        kept = {*managed_paths, *digests}
+        # The former token file is only replaced by RingRift's own.
+        kept = {*managed_paths, *digests, *(() if _paths.TOKEN in managed_paths else (_paths.FORMER_TOKEN,))}
         unneeded = [path for path in _paths.OPTIONAL if path not in kept and has_file(self.observation, path)]
         return {
             "generation": generation,

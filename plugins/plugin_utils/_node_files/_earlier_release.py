@@ -11,6 +11,7 @@ from ...module_utils._generation import entries
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall
 from ...module_utils._observation.schema import Observation
+from ...module_utils._ringrift.launch import VARIABLE_PREFIXES
 from ...module_utils._starts import invocation, managed_options
 from ...module_utils._starts.environment_files import is_true
 from .._observation import _failure_detector
@@ -108,12 +109,13 @@ def _configuration_differences(desired: Layout, secrets: list[FileEntry], observ
         "secret_environment": not keeps_secrets_file and bool(observation["written"]["files"].get(_paths.SECRETS)),
         # Nodes only report variables with these prefixes.
         "environment": any(environment.get(name, value) != value for name, value in variables.items())
-        or any(name.startswith(("RINGRIFT_", "P2P_")) and name not in environment for name in variables),
+        or any(name.startswith(VARIABLE_PREFIXES) and name not in environment for name in variables),
         "advertise_host": bool(address) and "--advertise-host" in running["argv"] and address not in running["argv"],
         "voters": bool(voters) and {*(desired.plan["voters"] or voters)} != {*voters},
         "firewall": desired.has_firewall != has_file(observation, firewall.RULES_FILE),
         "secrets": any(
-            file_digest(observation, entry["path"]) != entries.digest(entries.content_of(entry))
+            file_digest(observation, _paths.FORMER_TOKEN if "secret" in entry else entry["path"])
+            != entries.digest(entries.content_of(entry))
             for entry in secrets
             # The first release did not keep secret variables in a separate file.
             if "secret" in entry or (entry["environment"] and has_file(observation, entry["path"]))

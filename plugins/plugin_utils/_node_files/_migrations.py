@@ -9,13 +9,17 @@ from ...module_utils._generation import original_command
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall
 from ...module_utils._observation.schema import Observation
-from .._observation._facts import file_digest
-from . import _paths, _rendering, _saved_command
+from .._observation._facts import file_digest, has_file
+from . import _drop_in, _paths, _rendering, _saved_command
 
 
 def files_to_correct(observation: Observation) -> list[str]:
     """Return the files that an earlier release wrote incorrectly. They are rewritten even if others are kept."""
-    return [original_command.PATH] if _saved_command.needs_correction(observation) else []
+    paths = [original_command.PATH] if _saved_command.needs_correction(observation) else []
+    service = observation["service"]
+    if service["has_harmful_stop"] and service["stop_commands"] and has_file(observation, _drop_in.DROP_IN_PATH):
+        paths.append(_drop_in.DROP_IN_PATH)
+    return paths
 
 
 def awaits_restart(observation: Observation) -> bool:

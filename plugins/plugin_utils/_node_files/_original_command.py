@@ -10,7 +10,6 @@ import posixpath
 
 from ...module_utils._generation import original_command
 from ...module_utils._generation.entries import FileEntry, OrchestratorCommand
-from ...module_utils._node import secrets
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
 from ...module_utils._ringrift.launch import (
@@ -21,6 +20,7 @@ from ...module_utils._ringrift.launch import (
     PREFER_PUBLIC_VARIABLE,
     RAFT_VARIABLE,
     STATE_DIR_VARIABLE,
+    TOKEN_FILE,
     TOKEN_FILE_VARIABLE,
     TOKEN_VARIABLE,
     VOTERS_VARIABLE,
@@ -102,7 +102,7 @@ def environment(
     }
     variables.update((name, str(value)) for name, value in optional.items() if value)
     if settings["cluster_token"]:
-        variables.update({TOKEN_FILE_VARIABLE: secrets.TOKEN_FILE, TOKEN_VARIABLE: ""})
+        variables.update({TOKEN_FILE_VARIABLE: TOKEN_FILE, TOKEN_VARIABLE: ""})
     variables.update((name, str(value)) for name, value in settings["environment"].items())
     return variables
 

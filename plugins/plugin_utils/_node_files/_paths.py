@@ -13,7 +13,7 @@ START = "/etc/ringrift/start"
 KEEPER = "/etc/ringrift/keeper"
 LOCK_GUARD = "/etc/ringrift/lock_guard.pyz"
 UNDO = "/etc/ringrift/undo.pyz"
-TOKEN = secrets.TOKEN_FILE
+TOKEN, FORMER_TOKEN = secrets.TOKEN_FILES
 SECRETS = secrets.VARIABLES_FILE
 # Earlier releases installed supervisord in containers.
 SUPERVISORD = "/etc/ringrift/supervisord.conf"
@@ -33,6 +33,7 @@ OPTIONAL = (
     SUPERVISORD,
     *SUPERVISOR_PROGRAMS,
     SECRETS,
+    FORMER_TOKEN,
     original_command.PATH,
     original_command.SETTINGS,
     _drop_in.DROP_IN_PATH,

@@ -36,5 +36,13 @@ def of(observation: Observation) -> Features:
 
 
 def of_cluster(observations: _facts.Observations) -> Features:
-    """Return the features that a plan for all nodes must suit. Those of today's version suit a mixed cluster."""
-    return TODAY if TODAY in map(of, observations.values()) else EARLIER
+    """Return the features of most nodes that have code. In a tie, they are today's."""
+    found = [of(observation) for observation in observations.values() if _facts.has_code(observation)]
+    return TODAY if found and 2 * found.count(TODAY) >= len(found) else EARLIER
+
+
+def of_nodes(names: t.Iterable[str], observations: _facts.Observations) -> dict[str, Features]:
+    """Return the features of each node. One whose code is unknown or missing is assumed to have those of the others."""
+    usual = of_cluster(observations)
+    known = {name: of(observation) for name, observation in observations.items() if _facts.has_code(observation)}
+    return {name: known.get(name, usual) for name in names}

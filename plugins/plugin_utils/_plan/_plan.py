@@ -24,7 +24,16 @@ from .._hosts_file._types import Cluster
 from .._hosts_file._values import RELAY_KEYS
 from .._node_files._original_command import WRONG_ADDRESS_VARIABLE
 from .._observation import _facts, _presence
-from . import _leader_succession, _needed_voters, _reachability, _relays, _retired_seeds, _seeds, _tailscale_addresses
+from . import (
+    _leader_succession,
+    _needed_voters,
+    _reachability,
+    _relays,
+    _retired_seeds,
+    _seeds,
+    _tailscale_addresses,
+    _tailscale_only,
+)
 from ._reachability import AddressStatus
 from ._types import ClusterPlan, RetiredAddresses
 
@@ -103,7 +112,10 @@ def plan(
     cluster: Cluster, observations: t.Mapping[str, Observation] | None = None, settings: PlanOptions | None = None
 ) -> ClusterPlan:
     """Compute the plan for a cluster. The same input always gives the same plan. Raises PlanError."""
-    return _Planner(cluster, observations or {}, validate_options(settings or {})).result()
+    observations = observations or {}
+    return _Planner(
+        _tailscale_only.applied(cluster, observations), observations, validate_options(settings or {})
+    ).result()
 
 
 class _Planner:
@@ -132,17 +144,16 @@ class _Planner:
         )
         self.ranked = _seeds.ranked_hosts(self.members, self.reach.blocked)
         self.seeds = {
-            node_class: _seeds.SeedPlan(
-                node_class,
-                self.reach,
-                cluster["hosts"],
-                self.ranked,
-                self.pins,
-                settings["seeds_count"],
-                settings["seeds_minimum"],
-            )
-            for node_class in _reachability.NODE_CLASSES
+            node_class: self._seed_plan(node_class, self.ranked, self.pins) for node_class in _reachability.NODE_CLASSES
         }
+        self.tailscale_seeds = self._seed_plan(
+            _reachability.ON_TAILSCALE,
+            [_tailscale_only.reduced(host) for host in self.ranked],
+            [pin for pin in self.pins if is_tailscale(pin["address"])],
+        )
+        if self.members and all(host["tailscale_only"] for host in self.members.values()):
+            self.seeds[_reachability.ON_TAILSCALE] = self.tailscale_seeds
+            self.seeds[_reachability.OFF_TAILSCALE] = self._seed_plan(_reachability.OFF_TAILSCALE, [], [])
         self.kept_lists = self._kept_lists()
         may_change = [name for name in self.members if name in self.changeable and not self._keeps_relays(name)]
         capacity = settings.get("relay_capacity") or _relays.DEFAULT_CAPACITY
@@ -153,6 +164,13 @@ class _Planner:
         self.followers = collections.Counter(view["leader_id"] for view in views if view)
         self.coordinator = self._coordinator()
         self.leader = self._leader()
+
+    def _seed_plan(self, node_class: NodeClass, hosts: t.Sequence[Host], pins: list[PinnedSeed]) -> _seeds.SeedPlan:
+        count, minimum = self.settings["seeds_count"], self.settings["seeds_minimum"]
+        return _seeds.SeedPlan(node_class, self.reach, self.cluster["hosts"], hosts, pins, count, minimum)
+
+    def _seeds_of(self, host: Host) -> _seeds.SeedPlan:
+        return self.tailscale_seeds if host["tailscale_only"] else self.seeds[_reachability.node_class(host)]
 
     def result(self) -> ClusterPlan:
         nodes = {name: self._node(name, host) for name, host in self.members.items()}
@@ -207,6 +225,9 @@ class _Planner:
         for name in sorted(self.working & self.observations.keys()):
             lists = _lists_in_use(self.observations[name])
             if self._retired_among([*lists["peers"], *lists["relay_peers"]], are_managed=True):
+                continue
+            only_tailscale = all(map(is_tailscale, lists["peers"])) and not lists["relay_peers"]
+            if self.members[name]["tailscale_only"] and not only_tailscale:
                 continue
             if self._are_lists_usable(lists, _reachability.node_class(self.members[name]), minimum):
                 kept[name] = lists
@@ -365,7 +386,7 @@ class _Planner:
             "coordinator": name == self.coordinator,
             "voters": voters if name in voters or name == self.coordinator else [],
             "kept": self.kept_lists.get(name),
-            "seeds_refused": self.seeds[node_class].refused,
+            "seeds_refused": self._seeds_of(host).refused,
             "before_probes": [self._advertised(host, entry, coordinators, kept_wrong)] if kept_wrong != wrong else [],
             "before_overlay": self._before_tailscale(host, entry, coordinators, kept_wrong),
             "before_failover": self._before_failover(host, entry, kept_wrong),
@@ -412,6 +433,7 @@ class _Planner:
         """Return what a node advertises. Without a usable address, its orchestrator chooses one itself."""
         name, public, tailscale = host["name"], host["public_address"], host["tailscale_address"]
         prefer_public = tailscale is None or (public is not None and name not in self.relays.assignments)
+        prefer_public = prefer_public and not host["tailscale_only"]
         if wrong and public and prefer_public:
             without_public: Host = {**host, "public_address": None, "public_port": host["port"]}
             return {**self._advertised(without_public, entry, coordinators, None), "wrong_address": wrong}
@@ -447,7 +469,7 @@ class _Planner:
 
     def _peers(self, name: str, host: Host, relay_peers: list[str]) -> list[str]:
         """Return the seeds of one node, without its own addresses."""
-        seeds = self.seeds[_reachability.node_class(host)]
+        seeds = self._seeds_of(host)
         own_addresses = set(_reachability.addresses(host))
         peers = [seed.address for seed in seeds.seeds]
         if any(seed.node == name for seed in seeds.seeds) or not own_addresses.isdisjoint(peers):

@@ -56,7 +56,12 @@ def has_outdated_address(host: Host, observation: Observation | None) -> bool:
 
 
 def node_class(host: Host) -> NodeClass:
-    """Return the class of a node. With userspace Tailscale, a node accepts Tailscale connections but can't open any."""
+    """Return the class of a node. With userspace Tailscale, a node accepts Tailscale connections but can't open any.
+
+    Today's RingRift opens them through Tailscale's proxy, and can dial nothing else.
+    """
+    if host["tailscale_only"]:
+        return ON_TAILSCALE
     return ON_TAILSCALE if host["overlay"] and not host["userspace_tailscale"] else OFF_TAILSCALE
 
 
@@ -125,6 +130,8 @@ class Reachability:
         responders: dict[str, set[str]] = {}
         for name, observation in self._observations.items():
             results, own_addresses = self._results[node_class(hosts[name])], addresses(hosts[name])
+            if hosts[name]["tailscale_only"] and not hosts[name]["overlay"]:
+                continue
             for address, result in observation["candidates"].items():
                 # A node that reaches its own address proves nothing for other nodes.
                 if address in own_addresses or result["node_id"] == name:
@@ -205,7 +212,7 @@ class Reachability:
         blocked = probed_by >= _failure_detector.MIN_WITNESSES and not (is_outdated or closed_by) and is_isolated
         return {
             "declared": host["nat_blocked"],
-            "observed": False if any(map(any, attempts)) else True if blocked else None,
+            "observed": False if any(map(any, attempts)) else True if blocked and not host["tailscale_only"] else None,
             "asked": probed_by,
             "reached": max(map(sum, attempts), default=0),
             "moved": is_outdated,

@@ -30,6 +30,8 @@ MAX_RELAYS_COMPARED = 16
 
 def needs_relay(host: Host, blocked: t.Container[str]) -> bool:
     """Return whether other nodes can only reach this node through a relay."""
+    if host["tailscale_only"]:
+        return False
     return host["name"] in blocked or host["gateway_only"] or host["force_relay"] or not _reachability.addresses(host)
 
 

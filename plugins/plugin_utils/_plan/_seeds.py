@@ -38,12 +38,16 @@ class Seed(t.NamedTuple):
     overlay: bool
 
 
-def rank(host: Host) -> tuple[bool, bool, int]:
+def rank(host: Host) -> tuple[bool, bool, bool, int]:
     """Return the sort key of a possible seed.
 
     Voters come first, then machines without a discrete GPU, which are always on. A stable hash breaks ties.
     """
-    return not host["voter"], host["discrete_gpu"], _reachability.stable_hash("seed", host["name"])
+    return not host["voter"], _is_ephemeral(host), host["discrete_gpu"], _reachability.stable_hash("seed", host["name"])
+
+
+def _is_ephemeral(host: Host) -> bool:
+    return host["provider"] in EPHEMERAL_PROVIDERS or host["ephemeral"]
 
 
 def unfit_reason(host: Host, blocked: t.Container[str]) -> str | None:
@@ -54,7 +58,8 @@ def unfit_reason(host: Host, blocked: t.Container[str]) -> str | None:
         return "it is behind NAT"
     if host["gateway_only"] or host["force_relay"]:
         return "it is only reachable through a relay"
-    if host["provider"] in EPHEMERAL_PROVIDERS or host["ephemeral"]:
+    # No stranger can get the Tailscale address of a machine that has gone.
+    if _is_ephemeral(host) and not host["tailscale_only"]:
         return "it is ephemeral, or at a provider whose machines are"
     return None
 

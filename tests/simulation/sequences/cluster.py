@@ -354,7 +354,7 @@ class Cluster:
             return ADDRESSES[address]
         return self.current.name if self.current else MAC
 
-    def _connect(self, address, timeout, keep=False):
+    def _connect(self, address, timeout, keep=False, directly=False):
         name = self._target(address)
         if self.mac_is_up if name == MAC else self.listener(name):
             return http.ConnectResult(True), object()

@@ -19,13 +19,15 @@ MAKEFILE = (ROOT / "Makefile").read_text(encoding="utf-8")
 WORKFLOWS = ROOT / ".github" / "workflows"
 WEEKLY = yaml.safe_load((WORKFLOWS / "weekly.yml").read_text(encoding="utf-8"))["jobs"]["make"]["strategy"]["matrix"]
 # These targets check nothing, or only what other targets check.
-NO_CHECKS = {"help", "docs", "images", "build", "clean", "lint", "unit", "weekly"}
+NO_CHECKS = {"help", "docs", "images", "build", "clean", "lint", "unit", "weekly", "drift"}
 # The programs here generate files, or are started by other checks.
 HELPERS = (
     "tests/unit",
     "tests/support/stage_runs.py",
     "tests/fixtures/fieldlike",
     "tools/pages",
+    # It needs a checkout of RingRift.
+    "tools/drift",
     "tests/fixtures/released",
     "tests/lab/attack/planted.py",
     "tests/lab/chaos/observer.py",

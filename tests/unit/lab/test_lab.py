@@ -157,9 +157,10 @@ def test_a_node_has_a_clean_checkout_of_the_served_repository(known, checkout, t
     assert origin.git("-C", folder, "remote", "get-url", "origin") == origin.URL
 
 
-def test_only_nodes_with_a_relay_before_the_repair_name_one(known):
+def test_only_nodes_with_a_relay_before_the_repair_name_one(known, monkeypatch):
     import broken
 
+    monkeypatch.setattr(broken, "IS_TODAY", False)
     arguments = {name: broken.start_of(node, known).arguments for name, node in known.items()}
     relayed = {name: words for name, words in arguments.items() if "--relay-peers" in words}
     assert set(relayed) == {f"lambda-gh200-{number}" for number in (1, 2, 3, 5, 10, 11)}

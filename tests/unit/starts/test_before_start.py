@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import exec_start_pre
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import unit_commands
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.environment_files import (
     as_environment,
     parse_environment_file,
@@ -33,12 +33,12 @@ FOLDER = "-/bin/mkdir -p %h/logs"
 )
 def test_commands_that_kill_orchestrators_or_update_their_code_are_removed(commands, stay):
     unit = "[Service]\n" + "".join(f"ExecStartPre={command}\n" for command in commands)
-    assert exec_start_pre.harmless_commands([unit], "ringrift-p2p") == stay
+    assert unit_commands.harmless_commands([unit], "ringrift-p2p") == stay
 
 
 def test_a_drop_in_can_clear_the_commands():
     texts = [f"[Service]\nExecStartPre={PULL}\n", "[Service]\nExecStartPre=\n"]
-    assert exec_start_pre.harmless_commands(texts, "ringrift-p2p") is None
+    assert unit_commands.harmless_commands(texts, "ringrift-p2p") is None
 
 
 def test_a_quote_inside_a_value_is_kept():

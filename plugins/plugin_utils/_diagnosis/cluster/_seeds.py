@@ -26,6 +26,9 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     """Report a node that can't join with its current seeds."""
     effective, probes = node.observation["seeds"]["effective"], node.observation["candidates"]
     dialled = effective[:MAX_SEEDS]
+    if node.host["tailscale_only"] and not node.host["overlay"]:
+        # No seed can help it, and another rule says so.
+        return
     if effective and node.plan["class"] == "outside" and all(addresses.is_tailscale(seed) for seed in effective):
         finding = _findings.make("SEEDS_OVERLAY_ONLY", node.name, [f"current seeds: {', '.join(dialled)}"])
         yield _repairs.deferred_if_connected(finding, node)
@@ -42,7 +45,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             yield _findings.make(cause, node.name, evidence, first=command)
     yield from _retired(node)
     updating = node.observation["orchestrator"]["self_updating"]
-    if updating:
+    if updating and not node.host["tailscale_only"]:
         evidence = [f"{update['location']}:{update['line']}: {update['command']}" for update in updating]
         yield _findings.make("SEEDS_NOT_LASTING", node.name, evidence)
 
@@ -54,6 +57,18 @@ def _retired(node: NodeView) -> t.Iterator[Finding]:
         yield _findings.make("SEED_RETIRED.listed", node.name, [f"its lists have {', '.join(found['listed'])}"])
     elif found:
         yield _findings.make("SEED_RETIRED.dialled", node.name, [f"it was started with {', '.join(found['dialled'])}"])
+
+
+def check_built_in(view: ClusterView) -> t.Iterator[Finding]:
+    """Report each built-in seed that accepts connections and is no member, because it gets the token."""
+    members = {view.cluster["hosts"][name]["tailscale_address"] for name in view.members}
+    members.update(address for node in view.observed.values() for address in node["overlay"]["addresses"])
+    for seed in sorted({seed for node in view.observed.values() for seed in node["seeds"]["answering"]}):
+        host = addresses.split_host_port(seed)[0]
+        names = view.tailscale_peers[host][0]["addresses"] if host in view.tailscale_peers else [host]
+        if members.isdisjoint(names):
+            evidence = [f"{seed} accepts connections, but no member has that address"]
+            yield _findings.make("SEED_FOREIGN", None, evidence, {"address": host})
 
 
 def check_plan(view: ClusterView) -> list[Finding]:

@@ -8,6 +8,7 @@ All functions are pure.
 
 import typing as t
 
+from ....module_utils._cluster import api
 from ....module_utils._cluster.view import ClusterState, View
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ..._base import _text
@@ -71,13 +72,13 @@ def check_forced_leader(node: NodeView) -> list[Finding]:
     if node.plan["coordinator"] or node.view.cluster["preferred_leader"] == node.name or _may_coordinate(node):
         return []
     if observation["forced_leader"]:
-        return [_findings.make("LEADER_FORCED.flag", node.name, ["its /status reports forced_leader_override"])]
+        return [_findings.make("LEADER_FORCED.flag", node.name, [f"its {api.STATUS} reports forced_leader_override"])]
     # The flag may expire within seconds, so a check often misses it.
     started_at = observation["running"]["started_at"] or 0.0
     forced = [moment for moment in observation["journal"]["forced"] if moment >= started_at]
     if len(forced) < MIN_FORCED:
         return _repeated_takeovers(node)
-    evidence = [f"its log shows {len(forced)} requests to /election/force_leader in the last five minutes"]
+    evidence = [f"its log shows {len(forced)} requests to {api.FORCE_LEADER} in the last five minutes"]
     search = _commands.log_command(observation, "force_leader")
     return [_findings.make("LEADER_FORCED.by_requests", node.name, evidence, first=search)]
 

@@ -60,20 +60,64 @@ def daemon_command(observation: Observation, userspace: bool) -> list[str] | Non
     return ["sh", "-c", f"setsid {daemon} </dev/null >/dev/null 2>&1 &"] if userspace else None
 
 
+def join_command(observation: Observation) -> Command:
+    """Return the command with which the operator puts this kind of machine on Tailscale."""
+    tailscale, steps = observation["overlay"], []
+    if not tailscale["installed"]:
+        steps.append("curl -fsSL https://tailscale.com/install.sh | sh;")
+    if not tailscale["daemon"]:
+        has_systemd = observation["init"] == "systemd"
+        steps.append(
+            "systemctl enable --now tailscaled;" if has_systemd else "setsid tailscaled >/dev/null 2>&1 & sleep 3;"
+        )
+    return _findings.script_on_node(" ".join([*steps, "tailscale up --auth-key=<key>"]), "changes")
+
+
+def cannot_claim_work(observation: Observation, host: Host) -> bool:
+    """Return whether the node's Tailscale has only a proxy, which today's RingRift does not use to claim work."""
+    return host["tailscale_only"] and observation["overlay"]["daemon"] and bool(observation["overlay"]["userspace"])
+
+
+def is_missing(observation: Observation) -> bool:
+    """Return whether the node is known to have no Tailscale address."""
+    addresses_in_use = [*observation["overlay"]["addresses"], *_interface_addresses(observation)]
+    return not (_is_unknown(observation) or any(map(addresses.is_tailscale, addresses_in_use)))
+
+
 @for_each_node
 def find(node: NodeView) -> t.Iterator[Finding]:
     """Report why a node's Tailscale carries no traffic at the address in the hosts file, or soon will not."""
     observation, tailscale = node.observation, node.observation["overlay"]
     expected = _expected_address(node.host)
+    if not expected and node.host["tailscale_only"] and not _is_unknown(observation):
+        # The run has added the address of every node that is on Tailscale to the hosts file.
+        yield _without_address(node)
     if not expected or _is_unknown(observation):
         return
     problem = _problem_of_daemon(node, expected) if tailscale["daemon"] else _missing_daemon(node, expected)
     if problem:
         yield problem
+    elif cannot_claim_work(observation, node.host):
+        if node.host["discrete_gpu"] or not node.connected:
+            yield _findings.make("OVERLAY_DOWN.needs_interface", node.name, ["tailscaled runs in userspace"])
     elif tailscale["daemon"] and tailscale["userspace"] and not node.host["userspace_tailscale"]:
         yield _findings.make("OVERLAY_DOWN.userspace", node.name, ["tailscaled runs in userspace"])
     if not problem or problem["severity"] not in _catalogue.SEVERE:
         yield from _expiring_key(node.name, tailscale, observation["time"])
+
+
+def _without_address(node: NodeView) -> Finding:
+    """Return why a node that needs Tailscale has no Tailscale address in the hosts file."""
+    tailscale = node.observation["overlay"]
+    if tailscale["daemon"] and (tailscale["expired"] or tailscale["state"] in STATES):
+        return _problem_of_daemon(node, "") or _required(node, "Tailscale carries no traffic")
+    if not is_missing(node.observation):
+        return _findings.make("OVERLAY_DOWN.other_address", node.name, [f"its entry has no usable {ADDRESS_KEY}"])
+    return _required(node, "tailscaled is not running" if tailscale["installed"] else "Tailscale is not installed")
+
+
+def _required(node: NodeView, evidence: str) -> Finding:
+    return _findings.make("OVERLAY_DOWN.required", node.name, [evidence], first=join_command(node.observation))
 
 
 def _expected_address(host: Host) -> str | None:
@@ -95,6 +139,8 @@ def _missing_daemon(node: NodeView, expected: str) -> Finding | None:
     if node.observation["overlay"]["installed"]:
         return _findings.make("OVERLAY_DOWN.cannot_start", node.name, ["tailscaled is not running"])
     evidence = f"the hosts file says {expected}, but Tailscale is not installed"
+    if node.host["tailscale_only"]:
+        return _required(node, evidence)
     return _findings.make("OVERLAY_DOWN.not_installed", node.name, [evidence])
 
 

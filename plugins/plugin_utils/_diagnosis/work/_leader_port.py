@@ -11,7 +11,7 @@ from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation import _presence
 from .._view import ClusterView
-from ..node import _gpus
+from ..node import _gpus, _tailscale
 from ._workers import Work, takes_work
 
 CAUSE: t.Final = "NO_WORK.leader_unreachable"
@@ -23,6 +23,8 @@ def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
     for name, node in work.nodes.items():
         port, host = node["leader_ports"].get(leader), view.cluster["hosts"][name]
         if not (port and port["errors"] and takes_work(node, host) and _gpus.count(node, host)):
+            continue
+        if _tailscale.cannot_claim_work(node, host):
             continue
         if _has_no_route(node, port):
             evidence = [f"{leader} only has a Tailscale address, and this node has none", *port["errors"]]
@@ -54,7 +56,9 @@ def has_connected(_view: ClusterView, work: Work, name: str, since: float) -> bo
 
 
 def is_reported(view: ClusterView, work: Work, name: str) -> bool:
-    """Return whether this finding explains why a node gets no work."""
+    """Return whether this finding, or that about its Tailscale, explains why a node gets no work."""
+    if _tailscale.cannot_claim_work(work.nodes[name], view.cluster["hosts"][name]):
+        return True
     earlier = (item for item in view.earlier["failures"].values() if (item["cause"], item["node"]) == (CAUSE, name))
     if any(not has_connected(view, work, name, item["seen"]) for item in earlier):
         return True

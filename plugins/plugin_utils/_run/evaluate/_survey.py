@@ -24,7 +24,7 @@ from ..._hosts_file import _file_findings, _spelling
 from ..._hosts_file._hosts_edit import Edits
 from ..._hosts_file._types import Cluster
 from ..._observation import _facts, _failure_detector
-from ..._plan import _tailscale_addresses
+from ..._plan import _tailscale_addresses, _tailscale_only
 from ..._report._run_types import HostsFilePart
 from ..inputs import _inputs, _pause, _tags
 from . import _housekeeping, _leader_change
@@ -213,6 +213,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     reached = {name: item for name, item in observations.items() if name in is_member and name not in skipped}
     learned_addresses = _tailscale_addresses.missing_address_edits(cluster["hosts"], reached)
     cluster["hosts"] = _tailscale_addresses.with_addresses(cluster["hosts"], learned_addresses)
+    cluster = _tailscale_only.applied(cluster, reached)
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
     in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)
     unobserved = is_member.difference(observations, invalid, same_machine)

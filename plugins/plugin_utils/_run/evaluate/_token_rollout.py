@@ -10,12 +10,13 @@ import typing as t
 
 from ....module_utils._cluster.view import ClusterState
 from ....module_utils._observation import process
+from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
 from ....module_utils._starts import invocation
 from ..._base import _text
 from ..._node_files import _paths
 from ..._node_files._desired_state import DesiredNode
-from ..._observation import _facts, _failure_detector, _tokens
+from ..._observation import _facts, _failure_detector, _features, _tokens
 
 
 def blocked_nodes(
@@ -65,9 +66,14 @@ def would_lose_token(
     return {
         name: [reason]
         for name, node in nodes.items()
-        if not node.settings["cluster_token"]
-        and node.observation["written"]["environment"].get(TOKEN_FILE_VARIABLE) == _paths.TOKEN
+        if not node.settings["cluster_token"] and _needs_managed_variable(node.observation)
     }
+
+
+def _needs_managed_variable(observation: Observation) -> bool:
+    """Return whether the orchestrator only finds its token through a variable that a run has set."""
+    path = observation["written"]["environment"].get(TOKEN_FILE_VARIABLE)
+    return path == _paths.FORMER_TOKEN or (path == _paths.TOKEN and not _features.of(observation).requires_token)
 
 
 def _desired_token(node: DesiredNode) -> str | None:

@@ -73,7 +73,7 @@ def self_updates(agent: Agent) -> list[str]:
             lines[script] = _regular_file.read(script).decode(errors="replace").splitlines()
     for place, texts in lines.items():
         commands = [text for text in texts if not text.lstrip().startswith("#")]
-        if any(map(invocation.updates_source, commands)):
+        if any(map(invocation.updates_source, commands)) and not invocation.tests_update_switch("\n".join(commands)):
             found.append(f"{place} updates the checkout with git")
         if any(is_true(value) for text in commands for value in _UPDATE_ASSIGNMENT.findall(text)):
             found.append(f"{place} sets {name}")

@@ -9,7 +9,7 @@ from ansible.template import Templar
 
 from ....module_utils._generation.entries import FileEntry
 from ..._base._module_action import ActionResult, Variables
-from ..._node_files import _paths
+from ..._node_files import _desired_state, _paths
 from ..._report._run_types import NodeWork
 from .._state import RunState
 from ..execute import _installation_result
@@ -55,11 +55,8 @@ class WriteGeneration(_PreparationStep):
     def _secrets(self, state: RunState, name: str, variables: Variables) -> list[FileEntry]:
         """Return the files that hold secrets. The run plan has only their paths, to keep the values out of it."""
         work = state.plan["nodes"][name]
-        context = {
-            "p2p_observation": state.node(name).first_check.get("observation"),
-            "p2p_node": work["planned"],
-            "p2p_cluster": state.plan["cluster"],
-        }
+        observation = state.node(name).first_check["observation"]
+        context = {"p2p_observation": observation, "p2p_node": work["planned"], "p2p_cluster": state.plan["cluster"]}
         templar = Templar(loader=self._loader, variables={**variables, **context})
 
         def rendered(option: str) -> t.Any:
@@ -67,7 +64,7 @@ class WriteGeneration(_PreparationStep):
 
         entries: list[FileEntry] = []
         if _paths.TOKEN in work["secrets"]:
-            entries.append({"path": _paths.TOKEN, "secret": rendered("cluster_token"), "owner": work["user"]})
+            entries.append(_desired_state.token_entry(rendered("cluster_token"), work["user"], observation))
         if _paths.SECRETS in work["secrets"]:
             environment = rendered("environment")
             values = {name: environment[name] for name in work["hidden"] if name in environment}

@@ -16,6 +16,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import l
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import PROXY_VARIABLE
 
+# The whole reply of a proxy that has connected, which ends with its own address and port.
+CONNECTED = b"\x05\x00\x00\x01" + bytes(6)
+
 
 @pytest.fixture
 def closed():
@@ -79,7 +82,7 @@ def test_an_address_that_only_the_orchestrator_knows_is_tried_too(node, closed, 
 
 @pytest.mark.parametrize("source", ["environment", ".env.local"])
 def test_the_orchestrator_s_proxy_is_used(node, closed, tmp_path, source):
-    with proxy(b"\x05\x00", b"\x05\x00") as (address, requests):
+    with proxy(b"\x05\x00", CONNECTED) as (address, requests):
         if source == "environment":
             node.environment = {PROXY_VARIABLE: f"socks5://{address}"}
         else:
@@ -91,7 +94,7 @@ def test_the_orchestrator_s_proxy_is_used(node, closed, tmp_path, source):
 @pytest.mark.parametrize(
     ("replies", "error"),
     [
-        ([b"\x05\x02", b"\x01\x00", b"\x05\x00"], ""),
+        ([b"\x05\x02", b"\x01\x00", CONNECTED], ""),
         ([b"\x05\x02", b"\x01\x01"], "rejected the login"),
         ([b"\x05\x00", b"\x05\x04"], "SOCKS reply 4"),
         ([b""], "closed the connection"),

@@ -49,7 +49,7 @@ def folder(monkeypatch):
         (path / "p2p_orchestrator.py").write_text(SERVER)
         (path / "token").write_text(TOKEN)
         (path / "token").chmod(0o600)
-        monkeypatch.setattr(secrets, "TOKEN_FILE", str(path / "token"))
+        monkeypatch.setattr(secrets, "TOKEN_FILES", [str(path / "token")])
         yield path
 
 

@@ -47,7 +47,7 @@ class Node:
             "start": controller_code.render("start.j2", values),
             "command": original_command.render_script(start, {}).replace("/etc/ringrift", str(self.etc)),
             "p2p.conf": f"RINGRIFT_P2P_GENERATION={generation}\n",
-            **({"cluster-token": f"{token}\n"} if token else {}),
+            **({"cluster_auth_token": f"{token}\n"} if token else {}),
         }
         return [{"path": str(self.etc / name), "content": text, "mode": "0700"} for name, text in texts.items()]
 
@@ -189,6 +189,15 @@ def test_the_copy_has_the_old_token_and_is_private(node):
     node.write("new", COPIED, token="mistyped")
     assert node.start()[1]["RINGRIFT_CLUSTER_AUTH_TOKEN"] == "old-token"
     assert not (node.records / "last-good/p2p.conf").stat().st_mode & 0o077
+
+
+def test_the_copy_has_the_token_of_the_file_that_an_earlier_release_named(node):
+    node.prove("good")
+    (node.etc / "cluster-token").write_text("old-token\n")
+    with (node.etc / "p2p.conf").open("a") as settings:
+        settings.write(f"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE={node.etc}/cluster-token\n")
+    node.write("new", COPIED, token="mistyped")
+    assert node.start()[1]["RINGRIFT_CLUSTER_AUTH_TOKEN"] == "old-token"
 
 
 @pytest.mark.parametrize("options", [COPIED, STAGED])

@@ -188,7 +188,7 @@ def test_many_problems_fit_into_a_message_and_each_arrives_with_its_evidence():
     causes = [cause for cause in SEVERE if cause.startswith(("GPU_UNUSABLE", "TORCH", "OVERLAY"))]
     findings = [finding(cause, A, [f"evidence {number} {'w' * 999}"] * 3) for number, cause in enumerate(causes)]
     check = scheduled_checks.greeted()
-    messages = list(filter(None, (check(*findings) for _check in range(8))))
+    messages = list(filter(None, (check(*findings) for _check in range(len(causes) // 3))))
     assert max(map(len, messages)) <= 2000
     assert "Also new: " in messages[0]
     assert sorted(map(int, set(re.findall(r"evidence (\d+)", "".join(messages))))) == list(range(len(causes)))

@@ -276,7 +276,7 @@ def test_the_plan_of_check_mode_is_the_plan_of_a_run(look):
 def test_no_digest_of_a_secret_is_stored(look):
     look.given = healthy.given_with(orchestrator_cluster_token=healthy.TOKEN)
     text = json.dumps(look.plan())
-    assert "/etc/ringrift/cluster-token" in look.told["nodes"][WORKER]["secrets"]
+    assert "/etc/ringrift/cluster_auth_token" in look.told["nodes"][WORKER]["secrets"]
     assert hashlib.sha256(f"{healthy.TOKEN}\n".encode()).hexdigest()[:8] not in text
     assert healthy.TOKEN not in text
 

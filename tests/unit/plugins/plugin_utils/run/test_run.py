@@ -193,7 +193,7 @@ def test_a_node_without_the_clusters_token_gets_it(observed):
     judgement = judge(observed, given=given)
     assert "TOKEN_MISMATCH" in [item["code"] for item in judgement["before"]["findings"]]
     assert judgement["configure"] == ["nebius-6"] and judgement["waves"] == [["nebius-6"]]
-    assert "/etc/ringrift/cluster-token" in judgement["nodes"]["nebius-6"]["secrets"]
+    assert "/etc/ringrift/cluster_auth_token" in judgement["nodes"]["nebius-6"]["secrets"]
 
 
 def test_a_limit_without_tailscale_nodes_reports_nothing_about_their_seeds():
