@@ -41,7 +41,7 @@
         - name: Skip nodes without work
           ansible.builtin.meta: end_host
           when: inventory_hostname not in __p2p_preparation.nodes | default({})
-        - name: Run the provider's role to install, write seeds, correct the GPU role and clear stale locks
+        - name: Run the provider's role to write seeds, correct the GPU role and clear stale locks
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: prepare}
 
 - name: Restart
@@ -85,8 +85,12 @@
       block:
         - name: Write the report
           ansible.builtin.import_role: {name: ringrift.p2p.p2p, tasks_from: report}
-        - name: End here unless the task waits for jobs
+        - name: End here unless the task installs RingRift or waits for jobs
           ansible.builtin.meta: end_play
-          when: not p2p_report_written.awaited
+          when: not (p2p_report_written.installs or p2p_report_written.awaited)
+        - name: Install RingRift on the empty machines, and start them
+          ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: second_pass}
+          when: p2p_report_written.installs
         - name: Wait for jobs
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: long_wait}
+          when: p2p_report_written.awaited | length > 0

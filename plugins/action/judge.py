@@ -256,6 +256,7 @@ class _Check:
             updates=_checkout_update.agreed_revisions(state.checks()),
             others=_inputs.observations(state.others()),
             leaders=state.leader_check(),
+            installed=state.installations() if state.first_pass else None,
             selected=[] if state.only_restarts_macs else None,
             saved=(self.digest, os.stat(self.source).st_mtime),
             check_mode=action._task.check_mode,
@@ -311,6 +312,9 @@ class _Check:
         if not saved_plan:
             return []
         current = _preconditions.collect(run_plan, self.observed, settings["p2p_busy"])
+        # The first pass has compared the code of the new nodes, which the plan may name by its branch.
+        for name in self.state.installations():
+            current["commits"].pop(name, None)
         return _preconditions.differences(saved_plan["premises"], current)
 
     def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
@@ -319,17 +323,19 @@ class _Check:
         if saved_plan and (differences := self._beyond_saved_plan(run_plan)):
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}"] if saved_plan and not run_plan.get("refusals") else []
-        if not (run_plan["act"] or run_plan["refused"] or run_plan.get("model_fetch")):
+        if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations"))):
             return run_plan, lines
-        # The Macs have lines of their own.
-        plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}}, self.observed)
+        # The Macs and the installations have lines of their own.
+        plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}, "installations": {}}, self.observed)
         is_brief = not (self.action._task.check_mode or self.state.only_diagnoses)
+        summary = _plan_text.lines(plan, is_brief, shares_file=bool(run_plan.get("hosts_paths")))
         lines += [
-            *_plan_text.lines(plan, is_brief, shares_file=bool(run_plan.get("hosts_paths"))),
+            *(summary if run_plan["act"] or run_plan["refused"] or run_plan.get("model_fetch") else ()),
             *_plan_text.costs(run_plan, self.setup["settings"]["p2p_busy"]),
             *(
                 f"remains  {problem}. This run cannot fix that and will not wait for it."
                 for problem in run_plan["unsolvable_problems"]
+                if "installations" not in run_plan
             ),
             *_plan_text.commit_changes(run_plan, _inputs.observations(self.observed)),
             *_plan_text.installations(run_plan),

@@ -3,9 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Observe a node for a run. Documented in the module of the same name."""
 
+import contextlib
 import typing as t
 
+from ansible.errors import AnsibleError
+
 from ..module_utils._generation.restored_state import Retained
+from ..plugin_utils._base import _failure_causes
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files import _direct_call, _node_code, _paths
 from ..plugin_utils._run._state import RunState
@@ -18,6 +22,8 @@ ENTRY_POINT = "_observation.probe_runner"
 # Ansible loads this plugin once, before it forks a process for each node. These then share the packed code.
 _node_code.packed(ENTRY_POINT)
 OPTIONS = {name: {"type": "bool", "default": False} for name in ("first", "quick")}
+# If the system's Python is missing or too old, the image of a GPU provider may have one of these.
+OTHER_PYTHONS = ("/opt/conda/bin/python", "/usr/local/bin/python3", "/venv/main/bin/python")
 QUICK = {
     "probes": ["view", "processes", "disk", "gpus", "pause"],
     "patience": 0,
@@ -35,6 +41,7 @@ class ActionModule(node_info.ActionModule):
     """
 
     MODULE = _direct_call.MODULE
+    other_python: str | None = None
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         task_vars = task_vars or {}
@@ -47,7 +54,9 @@ class ActionModule(node_info.ActionModule):
         result = super().run(tmp, task_vars)
         if "observation" in result and drops_connections(result["observation"]):
             result["drops_connections"] = True
-        if "observation" in result and not _direct_call.has_configured_python(task_vars):
+        if self.other_python:
+            result["ansible_facts"] = {"discovered_interpreter_python": self.other_python}
+        elif "observation" in result and not _direct_call.has_configured_python(task_vars):
             result["ansible_facts"] = {_direct_call.SYSTEM_PYTHON_FACT: True}
         if "observation" in result and state.rolls_back and self._task.args.get("first"):
             facts = {**task_vars.get("ansible_facts", {}), **result.get("ansible_facts", {})}
@@ -63,9 +72,24 @@ class ActionModule(node_info.ActionModule):
 
     def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         # The keeper gets the interpreter of the check, which must not change because a newer Python was discovered.
-        shebang = _direct_call.shebang_for(task_vars or {}, system_python_works=True)
+        variables = task_vars or {}
+        shebang = _direct_call.shebang_for(variables, system_python_works=True)
         with _direct_call.prepared(self, ENTRY_POINT, arguments, shebang) as call:
-            return super()._query(call, task_vars)
+            response = super()._query(call, variables)
+            if not _failure_causes.blames_python(response.get("launch_error")):
+                return response
+            for python in () if _direct_call.has_configured_python(variables) else OTHER_PYTHONS:
+                retry = super()._query(call, {**variables, "ansible_python3_interpreter": python})
+                if "launch_error" not in retry:
+                    self.other_python = python
+                    return retry
+            return response
+
+    def _requested_python(self, task_vars: Variables) -> str | None:
+        """Return `orchestrator_python`, unless its template needs the observation."""
+        with contextlib.suppress(AnsibleError):
+            return str(self._templar.template(task_vars.get("orchestrator_python")) or "")
+        return None
 
     def options_for(self, task_vars: Variables) -> Arguments:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
@@ -80,7 +104,8 @@ class ActionModule(node_info.ActionModule):
         updates = arguments["first"] and state.request.task == "update" and not gets_releases
         queries_others = name in setup["askers"]
         node_options = {
-            "path": rendered("p2p_path"),
+            "path": state.node(name).installation.get("folder") or rendered("p2p_path"),
+            "python": self._requested_python(task_vars),
             "venv_activate": (rendered("p2p_host") or {}).get("venv_activate"),
             "port": rendered("p2p_port"),
             "lock_paths": _task_context.lock_patterns(rendered("orchestrator_stale_lock_paths")),

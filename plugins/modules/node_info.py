@@ -43,6 +43,10 @@ options:
   venv_activate:
     description: The value of C(venv_activate) in the hosts file. It gives the path of the interpreter and is not run.
     type: str
+  python:
+    description: The path of an interpreter that a machine without an orchestrator reports besides the usual ones.
+    type: str
+    version_added: 3.0.0
   revision:
     description:
       - A branch, a tag or the full ID of a commit. If the orchestrator is in a git checkout, the remote of the checkout
@@ -253,6 +257,7 @@ def main() -> None:
             "path": {"type": "str"},
             "user": {"type": "str"},
             "venv_activate": {"type": "str"},
+            "python": {"type": "str"},
             "revision": {"type": "str"},
             "ignore_seed_edits": {"type": "bool", "default": False},
             "port": {"type": "int", "default": 8770},

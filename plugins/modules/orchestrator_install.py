@@ -7,57 +7,48 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: orchestrator_install
-short_description: "Private: prepare and check the installation of RingRift on an empty machine"
+short_description: "Private: install RingRift on an empty machine"
 version_added: 2.0.0
 description:
   - Private to the collection's playbooks and roles. It may change in any release.
-  - It runs before, between and after M(ansible.builtin.git) and M(ansible.builtin.pip), as the orchestrator's user.
+  - It clones the repository, builds a virtual environment and checks it, as the orchestrator's user.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
   - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
 attributes:
-  idempotent:
+  check_mode:
     support: none
     details:
-      - The role only calls it on a node whose installation is missing or unfinished.
+      - A preview predicts the installation from the check of the node.
 notes:
   - When to use it. Never directly; the roles call it.
-  - What it may destroy. Nothing. It refuses a folder with unknown files, and an environment that it has not created.
+  - What it may destroy. An unfinished environment that it has created. It refuses any other one, and unknown files.
 options:
-  state:
-    description:
-      - V(begun) marks the installation as unfinished. V(prepared) moves the clone into place, and creates the virtual
-        environment. V(finished) checks the result, and removes the mark.
-    type: str
-    choices: [begun, prepared, finished]
-    required: true
   installation:
     description: What the run has planned for this node.
     type: dict
     required: true
+  credential:
+    description: The C(user:password) or the token for the repository. It is stored in a file that only the user reads.
+    type: str
 """
 
 EXAMPLES = r"""
-- name: Check the installation
+- name: Install RingRift
   ringrift.p2p.orchestrator_install:
-    state: finished
     installation: "{{ planned_installation }}"
 """
 
 RETURN = r"""
-clone_to:
-  description: The folder for git.
-  returned: with O(state=begun), unless the checkout already has the commit
-  type: str
-requirements:
-  description: The file for pip.
-  returned: with O(state=prepared), if the node gets a virtual environment
+cause:
+  description: What has made the installation fail, such as V(disk) or V(python).
+  returned: failure
   type: str
 done:
-  description: What was installed, or would be.
-  returned: with O(state=finished), and in check mode
+  description: What was installed.
+  returned: changed
   type: list
   elements: str
 done_kinds:
@@ -70,16 +61,13 @@ done_kinds:
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout
 
-ARGUMENTS = {
-    "state": {"type": "str", "choices": ["begun", "prepared", "finished"], "required": True},
-    "installation": {"type": "dict", "required": True},
-}
+ARGUMENTS = {"installation": {"type": "dict", "required": True}, "credential": {"type": "str", "no_log": True}}
 
 
 def main() -> None:
     """Run the module."""
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    result = new_checkout.run(module.params["state"], module.params["installation"], module.check_mode)
+    module = AnsibleModule(argument_spec=ARGUMENTS)
+    result = new_checkout.run(module.params["installation"], module.params["credential"])
     (module.fail_json if result.get("failed") else module.exit_json)(**result)
 
 

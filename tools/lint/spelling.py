@@ -28,7 +28,7 @@ ROOT = pathlib.Path(__file__).parents[2]
 # These words occur only once and resemble another one, but are correct.
 RARE_WORDS = set(
     "CPython Enabled Expired Label Minute Now PYTHON crond exitstatus infinity is_enabled ksu os_name p2p_pause "
-    "reports_directory sshd syntaxerror vault_ids ways_out".split()
+    "ansible_python3_interpreter reports_directory sshd syntaxerror vault_ids ways_out".split()
 )
 
 

@@ -29,9 +29,12 @@ from .evaluation import FlockState, HostFacts, LockEvaluation, LockFile, LockOwn
 DEFAULT_PORT = 8770
 # This is the timeout in seconds for a complete response on loopback.
 RESPONSE_TIMEOUT = 2.0
-_NETWORK_FILE_SYSTEMS = frozenset("nfs nfs4 cifs smb3 smbfs ceph lustre glusterfs beegfs gpfs afs orangefs".split())
-# Most FUSE file systems are shared with other hosts, such as RunPod's network volumes. These ones are local.
-_LOCAL_FUSE = re.compile(r"fuse(blk|ctl)\Z|fuse\.(lxcfs|fuse-overlayfs|snapfuse|squashfuse|portal|gvfsd-fuse)\Z")
+# Any other file system may be shared with other hosts, such as virtiofs or the FUSE of RunPod's network volumes.
+_LOCAL_FILE_SYSTEM = re.compile(
+    r"ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|reiserfs|nilfs2|vfat|exfat|ntfs3?|squashfs|erofs|iso9660|ecryptfs|"
+    r"overlay|aufs|(dev)?tmpfs|ramfs|rootfs|proc|sysfs|devpts|cgroup2?|"
+    r"fuse(blk|ctl)|fuse\.(lxcfs|fuse-overlayfs|snapfuse|squashfuse|portal|gvfsd-fuse)"
+)
 
 
 class LockScanner:
@@ -109,15 +112,10 @@ def _network_devices() -> set[str]:
 
 
 def network_devices(mountinfo: str) -> set[str]:
-    """Return the device numbers of the network file systems in the text of `/proc/self/mountinfo`."""
+    """Return the device numbers of the file systems that may be shared, from the text of `/proc/self/mountinfo`."""
     parts = [line.partition(" - ") for line in mountinfo.splitlines()]
-    return {mount.split()[2] for mount, _dash, file_system in parts if _is_network(file_system.split(" ")[0])}
-
-
-def _is_network(file_system_type: str) -> bool:
-    return file_system_type in _NETWORK_FILE_SYSTEMS or (
-        file_system_type.startswith("fuse") and not _LOCAL_FUSE.match(file_system_type)
-    )
+    kinds = {mount.split()[2]: file_system.split(" ")[0] for mount, _dash, file_system in parts}
+    return {device for device, kind in kinds.items() if not _LOCAL_FILE_SYSTEM.fullmatch(kind)}
 
 
 def read_lock_file(folder: files.Folder, name: str, file_format: content.Format | None = None) -> LockFile | None:

@@ -6,31 +6,37 @@
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import os
 import typing as t
 import urllib.parse
 
+from .._locks import scanner
 from .._node import command
-from .._release import installed
-from .._release.layout import UNFINISHED, ReleaseError
+from .._release import installed, pythons
+from .._release.layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, UNFINISHED, ReleaseError
+from .._release.pythons import MachinePython
 from .._ringrift.layout import STATE_FOLDER
 from .._starts import venv_activation
 from . import host
 from .observed_node import ObservedNode
-from .schema import EmptyMachine, MachinePython, Origin
+from .schema import EmptyMachine, Origin
 
 if t.TYPE_CHECKING:
     from .._release.repository import Repository
 
 # An installation needs git, and RingRift's orchestrator runs the others.
 PROGRAMS = ("git", "lsof", "pgrep", "rsync")
-# The images of GPU providers have PyTorch in one of these. Without PyTorch, the first one that exists is used.
-_INTERPRETERS = ("/usr/bin/python3", "/usr/local/bin/python3", "/opt/conda/bin/python", "/venv/main/bin/python")
+# The images of GPU providers have PyTorch in one of the first four.
+_INTERPRETERS = (
+    "/usr/bin/python3", "/usr/local/bin/python3", "/opt/conda/bin/python", "/venv/main/bin/python",
+    "/usr/bin/python3.[1-9][0-9]", "/usr/local/bin/python3.[1-9][0-9]", "/opt/conda/envs/*/bin/python",
+)  # fmt: skip
 # This prints a `MachinePython` without its path. PyTorch is not imported, because that takes seconds.
 _PROGRAM = """
 import importlib.util, json, os, sys
 torch = getattr(importlib.util.find_spec("torch"), "origin", None)
-found = {"has_venv": bool(importlib.util.find_spec("ensurepip")), "version": "%d.%d" % sys.version_info[:2]}
+found = {"has_venv": bool(importlib.util.find_spec("ensurepip")), "version": "%d.%d.%d" % sys.version_info[:3]}
 print(json.dumps({**found, "torch_folder": torch and os.path.dirname(os.path.dirname(torch))}))
 """
 
@@ -46,16 +52,44 @@ def is_unfinished(node: ObservedNode) -> bool:
 
 
 def probe(node: ObservedNode) -> EmptyMachine:
-    """Report the programs that the machine lacks, and the interpreter with its PyTorch."""
+    """Report the programs that the machine lacks, and its interpreters with their PyTorch."""
+    # Imported here, because it is slow to import and only empty machines need it.
+    from .._release.new_checkout import unknown_files
+
     activated = venv_activation.candidate_interpreters(node.parameters.get("venv_activate"), node.path)
+    requested = filter(None, [node.parameters.get("python"), *map(node.files.expand, activated)])
     # The environment of an unfinished installation is not the machine's.
-    paths = [path for path in map(node.files.expand, activated) if not path.startswith(f"{node.path}/")]
-    found = list(filter(None, (_interpreter(node, path) for path in (*paths, *_INTERPRETERS))))
+    paths = [path for path in requested if path.startswith("/") and not path.startswith(f"{node.path}/")]
+    paths += [path for pattern in _INTERPRETERS for path in node.files.glob(pattern)]
+    root = (node.path or "").removesuffix("/ai-service")
     return {
         "missing_programs": [name for name in PROGRAMS if not host.find_program(node, name)],
-        "python": next((python for python in found if python["torch_folder"]), found[0] if found else None),
+        "pythons": list(filter(None, (_interpreter(node, path) for path in dict.fromkeys(paths)))),
         "is_unfinished": is_unfinished(node),
+        "unknown_files": unknown_files(node.files, root, node.path)[:3] if node.path else [],
     }
+
+
+def base_python(node: ObservedNode) -> str | None:
+    """Return the interpreter from which a run has created the node's virtual environment, if one has."""
+    return (node.files.text(f"{node.path}/{ENVIRONMENT}/{BASE_PYTHON}") or "").strip() or None if node.path else None
+
+
+def folder_id(node: ObservedNode) -> str | None:
+    """Return what identifies the orchestrator's folder on every machine that mounts it, even before it exists."""
+    existing = node.path or ""
+    while existing.strip("/") and not node.files.is_directory(existing):
+        existing = os.path.dirname(existing)
+    try:
+        status = os.stat(node.files.real(existing))
+    except OSError:
+        return None
+    device = f"{os.major(status.st_dev)}:{os.minor(status.st_dev)}"
+    # Each machine numbers a shared device differently. Containers on one host can also share a local one.
+    is_shared = device in scanner.network_devices(node.files.text("/proc/self/mountinfo") or "")
+    volume = status.st_ctime_ns if is_shared else (node.files.text("/proc/sys/kernel/random/boot_id"), device)
+    parts = (volume, status.st_ino, str(node.path).removeprefix(existing))
+    return hashlib.sha256(repr(parts).encode()).hexdigest()[:16] if existing else None
 
 
 def _interpreter(node: ObservedNode, path: str) -> MachinePython | None:
@@ -81,4 +115,9 @@ def origin(repository: Repository) -> Origin | None:
         user = f"{parts.username}@" if parts.username and "ssh" in parts.scheme else ""
         public_url = f"{parts.scheme}://{user}{parts.netloc.rpartition('@')[2]}{parts.path}"
     subfolder = os.path.relpath(repository.path, repository.tree)
-    return {"url": public_url, "has_credential": public_url != url, "subfolder": "" if subfolder == "." else subfolder}
+    return {
+        "url": public_url,
+        "has_credential": public_url != url or repository.files.exists(f"{repository.tree}/.git/{CREDENTIALS}"),
+        "subfolder": "" if subfolder == "." else subfolder,
+        "required_python": pythons.requirement(repository.files.text(f"{repository.path}/{pythons.PROJECT_FILE}")),
+    }

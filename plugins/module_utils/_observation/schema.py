@@ -20,6 +20,7 @@ from .._locks.evaluation import LockReport
 from .._node.files import FileState
 from .._node.maintenance import Maintenance
 from .._release.installed import Engines, Installer, OrchestratorKind, Torch
+from .._release.pythons import MachinePython
 from .._release.seeds import SeedList
 from .._service.busy import Work
 from .._service.service_status import Service
@@ -295,24 +296,18 @@ class Origin(t.TypedDict):
     has_credential: bool
     # The orchestrator's folder in the repository. It is empty for the top folder.
     subfolder: str
-
-
-class MachinePython(t.TypedDict):
-    """The interpreter from which a machine's virtual environment would be created."""
-
-    path: str
-    version: str
-    has_venv: bool
-    # The folder from which it imports PyTorch.
-    torch_folder: str | None
+    # The `requires-python` of the checkout, or an empty string.
+    required_python: str
 
 
 class EmptyMachine(t.TypedDict):
     """What a machine without an orchestrator offers for an installation."""
 
     missing_programs: list[str]
-    python: MachinePython | None
+    pythons: list[MachinePython]
     is_unfinished: bool
+    # A few of the files that keep a run from installing in its folder.
+    unknown_files: list[str]
 
 
 class Software(t.TypedDict):
@@ -330,6 +325,10 @@ class Software(t.TypedDict):
     revision_time: float | None
     origin: Origin | None
     empty_machine: EmptyMachine | None
+    # If a run has installed it: the interpreter from which its virtual environment was created.
+    base_python: str | None
+    # Two nodes report the same value if `path` is one folder on a volume that they share.
+    folder_id: str | None
     # The running process was started from this revision.
     running_revision: str | None
     dirty: bool | None

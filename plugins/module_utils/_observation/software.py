@@ -101,6 +101,8 @@ def orchestrator(node: ObservedNode) -> Software:
             for update in [*node.startup.self_updates, *_auto_update_settings(node)]
         ],
         "interpreter": interpreter(node),
+        "base_python": empty_machine.base_python(node) if kind else None,
+        "folder_id": empty_machine.folder_id(node),
         "imports": {**empty_record(Imports), "pythonpath": process.environment(node).get("PYTHONPATH")},
     }
     if not (kind or node.main):
@@ -207,9 +209,9 @@ def interpreter(node: ObservedNode) -> str | None:
         folder, name = environment.get("VIRTUAL_ENV"), start.interpreter
         candidates.append(f"{folder}/bin/python" if folder else None)
         candidates.append(name and join_path(start.directory if "/" in name else None, name))
-    return releases.interpreter(
-        node.files, node.path, node.parameters.get("venv_activate"), candidates, _running_interpreters(node)
-    )
+    # If a run has installed the node, `venv_activate` has only offered the base of its environment.
+    activation = None if empty_machine.base_python(node) else node.parameters.get("venv_activate")
+    return releases.interpreter(node.files, node.path, activation, candidates, _running_interpreters(node))
 
 
 def _broken_venv(node: ObservedNode) -> str | None:

@@ -16,6 +16,11 @@ import typing as t
 EMBEDDED_MARKER = "# ringrift.p2p embedded orchestrator"
 # A checkout has this folder until its installation has been checked.
 UNFINISHED = ".ringrift-p2p-installing"
+# An installation creates this virtual environment in the orchestrator's folder. Its list of requirements marks it as
+# ours, and the last file names the interpreter from which it was created.
+ENVIRONMENT, REQUIREMENTS, BASE_PYTHON = "venv", "ringrift-p2p-requirements.txt", "ringrift-p2p-base.txt"
+# This file in `.git` has the credential of the operator's URL, which updates need too.
+CREDENTIALS = "ringrift-p2p-credentials"
 MAX_RELEASE_BYTES = 512 * 1024 * 1024
 MAX_ARCHIVE_MEMBERS = 50000
 

@@ -1,56 +1,37 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps before, between and after git and pip that install RingRift on an empty machine.
+"""Installs RingRift on an empty machine, as the orchestrator's user.
 
-They run as the orchestrator's user. A hidden folder in the checkout marks the installation as unfinished until the last
-step has checked it. So no run starts half an installation, and the next run continues it.
+A hidden folder in the checkout marks the installation as unfinished until its environment has been checked. So no run
+starts half an installation. That folder also has the lock, and the temporary files, for which /tmp may be too small.
 """
 
 from __future__ import annotations
 
 import contextlib
-import json
+import fcntl
 import os
 import pathlib
 import re
+import shlex
 import shutil
+import time
 import typing as t
 
 from .._node import command, secrets
 from .._node.changes import Change, with_kinds
+from .._node.files import Files
 from .._ringrift.layout import SCRIPT, STATE_FOLDER
-from .layout import UNFINISHED, ReleaseError
+from . import new_environment, pythons
+from .layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, UNFINISHED, ReleaseError
+from .new_programs import FailureCause, InstallationError, Programs, cause_of
 from .repository import Repository, listed
 
-ENVIRONMENT = "venv"
-# An environment with this file has been created by a run. It lists what pip installs there.
-REQUIREMENTS = "ringrift-p2p-requirements.txt"
-_CONSTRAINTS = "ringrift-p2p-constraints.txt"
+GIT_TIMEOUT = 1800.0
 # A service recreates these in the orchestrator's folder, even if the checkout is gone.
 _DATA_FOLDERS = ("config", "data", "logs", "models", STATE_FOLDER)
-_TORCH = re.compile(r"\s*(torch|torchvision)\s*($|[\[<>=!~@;#])", re.IGNORECASE)
-_INCLUDE = re.compile(r"\s*(?:-r\s*|--requirement[\s=]+)([^\s#]+)")
-# This prints the version of each of these packages that the environment sees, or 0 if it has no metadata.
-_VERSIONS = """
-import importlib.metadata, importlib.util, json
-names = filter(importlib.util.find_spec, ("torch", "torchvision", "packaging", "pkg_resources"))
-def version(name):
-    for distribution in importlib.metadata.distributions(name=name):
-        try:
-            if distribution.version:
-                return distribution.version
-        except Exception:
-            # This remains of a package that was not removed completely.
-            continue
-    return "0"
-print(json.dumps({name: version(name) for name in names}))
-"""
-_SEES_CUDA = (
-    "import sys, torch\n"
-    "torch.cuda.is_available() or sys.exit(f'PyTorch {torch.__version__} in {torch.__path__[0]} finds no GPU')"
-)
-_TIMEOUT = 300.0
+_GITHUB_OVER_SSH = re.compile(r"\A(ssh://)?git@github\.com[:/]")
 
 
 class Installation(t.TypedDict):
@@ -59,91 +40,164 @@ class Installation(t.TypedDict):
     # The top of the checkout, and the orchestrator's folder in it.
     root: str
     folder: str
+    # The URL has no credential.
+    repository: str
     revision: str
-    # The orchestrator's interpreter, and the one from which its environment is created, if it gets one.
-    python: str
-    base_python: str | None
-    # The folder from which the machine's own PyTorch is imported.
-    torch_folder: str | None
+    # The environment is created from one of these.
+    pythons: list[pythons.MachinePython]
     requirements: list[str]
     pip_options: list[str]
     needs_cuda: bool
 
 
-def run(state: str, installation: Installation, check_mode: bool) -> dict[str, object]:
-    """Return the result of the module `orchestrator_install`."""
-    try:
-        if state == "begun":
-            return _begin(installation, check_mode)
-        if check_mode:
-            return {"changed": True}
-        return _prepare(installation) if state == "prepared" else _finish(installation)
-    except (ReleaseError, OSError, UnicodeError) as exc:
-        return {"failed": True, "msg": secrets.mask_text(str(exc))}
-
-
-def _begin(installation: Installation, check_mode: bool) -> dict[str, object]:
-    """Mark the installation as unfinished, and return where git has to put the code, if anywhere."""
-    root = pathlib.Path(installation["root"])
-    marker = root / UNFINISHED
-    if not marker.exists() and (unknown := _unknown_files(root, pathlib.Path(installation["folder"]))):
-        raise ReleaseError(
-            f"{root} has no orchestrator, but is not empty ({listed(unknown[:3])}). Move it away, or correct "
-            "ringrift_path in the hosts file"
-        )
-    if check_mode:
-        return _installed(installation, installation["revision"])
-    marker.mkdir(parents=True, exist_ok=True)
-    if (root / ".git").exists():
-        is_current = Repository(str(root)).git("rev-parse", "HEAD") == installation["revision"]
-        return {"changed": False} if is_current else {"changed": False, "clone_to": str(root)}
-    # Git can't continue a clone, and only clones into an empty folder.
-    with contextlib.suppress(FileNotFoundError):
-        shutil.rmtree(marker / "clone")
-    return {"changed": True, "clone_to": str(marker / "clone")}
-
-
-def _unknown_files(root: pathlib.Path, folder: pathlib.Path) -> list[str]:
-    known = {folder, root / "lost+found", *(parent / name for parent in (root, folder) for name in _DATA_FOLDERS)}
-    entries = {entry for parent in (root, folder) if parent.exists() for entry in parent.iterdir()}
-    return sorted(str(entry.relative_to(root)) for entry in entries - known)
-
-
-def _prepare(installation: Installation) -> dict[str, object]:
-    """Move the clone into place, and create the environment. Return the file of requirements, if there is one."""
+def run(installation: Installation, credential: str | None) -> dict[str, object]:
+    """Return the result of the module `orchestrator_install`. `credential` is the `user:password` of the URL."""
     root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
+    try:
+        if _is_finished(root, folder):
+            return {"changed": False}
+        if unknown := unknown_files(Files("/"), str(root), str(folder)):
+            raise InstallationError("folder", describe_unknown_files(str(root), unknown))
+        with _locked(root / UNFINISHED) as lock:
+            # The run that had the lock may have finished the installation.
+            if not _is_finished(root, folder):
+                _install(installation, credential, lock)
+        sentence = describe(Repository(str(root)).git("rev-parse", "HEAD"), str(root))
+    except (ReleaseError, OSError, UnicodeError) as exc:
+        default: FailureCause = "folder" if isinstance(exc, PermissionError) else "other"
+        cause = exc.cause if isinstance(exc, InstallationError) else cause_of(str(exc), default)
+        left = [Change(f"left an unfinished installation in {root}")] if os.path.exists(root / UNFINISHED) else []
+        failure = {"failed": True, "msg": secrets.mask_text(str(exc)), "cause": cause}
+        return with_kinds({**failure, "changed": bool(left), "done": left})
+    return with_kinds({"changed": True, "done": [sentence], "diff": {"prepared": f"{sentence}\n"}})
+
+
+def describe(revision: str, root: str) -> Change:
+    """Return the report's sentence about an installation."""
+    return Change(f"installed RingRift {revision[:12]} in {root}", "installed")
+
+
+def unknown_files(files: Files, root: str, folder: str) -> list[str]:
+    """Return the files that keep a run from installing in a folder, relative to `root`."""
+    if files.exists(f"{root}/{UNFINISHED}"):
+        return []
+    known = {folder, f"{root}/lost+found", *(f"{parent}/{name}" for parent in (root, folder) for name in _DATA_FOLDERS)}
+    entries = {f"{parent}/{name}" for parent in (root, folder) for name in files.names(parent)}
+    return sorted(os.path.relpath(entry, root) for entry in entries - known)
+
+
+def describe_unknown_files(root: str, names: t.Sequence[str]) -> str:
+    """Return why a run does not install in a folder."""
+    return f"{root} has no orchestrator, but is not empty ({listed(names[:3])})"
+
+
+def _is_finished(root: pathlib.Path, folder: pathlib.Path) -> bool:
+    has_parts = (folder / SCRIPT).exists() and (folder / ENVIRONMENT / BASE_PYTHON).exists()
+    return has_parts and not (root / UNFINISHED).exists()
+
+
+@contextlib.contextmanager
+def _locked(marker: pathlib.Path) -> t.Iterator[int]:
+    """Create the marker, and yield its lock once the programs of any earlier run have exited."""
+    marker.mkdir(parents=True, exist_ok=True)
+    deadline = time.monotonic() + new_environment.PIP_TIMEOUT
+    with open(marker / "lock", "ab") as lock:
+        while True:
+            with contextlib.suppress(BlockingIOError):
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                break
+            if time.monotonic() > deadline:
+                raise InstallationError("other", f"a program of an earlier installation still holds {lock.name}")
+            time.sleep(0.5)
+        yield lock.fileno()
+
+
+def _install(installation: Installation, credential: str | None, lock: int) -> None:
+    root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
+    marker = root / UNFINISHED
+    _remove(marker / "tmp")
+    (marker / "tmp").mkdir()
+    programs = Programs(lock, {"TMPDIR": str(marker / "tmp"), "PIP_CACHE_DIR": str(marker / "cache")})
+    _get_code(installation, credential, lock)
+    required = pythons.requirement(Files("/").text(str(folder / pythons.PROJECT_FILE)))
+    base = pythons.choose(installation["pythons"], required)
+    if base is None:
+        raise InstallationError("python", pythons.describe_mismatch(installation["pythons"], required))
+    lines = new_environment.read_requirements(folder, installation["requirements"])
+    new_environment.Environment(
+        folder / ENVIRONMENT, base, lines, installation["pip_options"], installation["needs_cuda"], programs
+    ).build()
+    # A power cut must not leave empty files in a finished installation.
+    command.run(["sync", "--file-system", str(root)], GIT_TIMEOUT)
+    # NFS can't remove a folder while its lock is open.
+    _remove(marker.rename(root / ".git" / f"{UNFINISHED}-{os.getpid()}"))
+
+
+def _remove(folder: pathlib.Path) -> None:
+    shutil.rmtree(folder, ignore_errors=True)
+
+
+def _get_code(installation: Installation, credential: str | None, lock: int) -> None:
+    """Give the checkout the revision. Raises InstallationError."""
+    root, url, revision = pathlib.Path(installation["root"]), installation["repository"], installation["revision"]
+    # Git can't continue a clone, and only clones into an empty folder.
     clone = root / UNFINISHED / "clone"
-    if not (clone if clone.exists() else root).joinpath(folder.relative_to(root), SCRIPT).is_file():
-        raise ReleaseError(f"the repository has no {folder.relative_to(root) / SCRIPT}; check orchestrator_repository")
-    if clone.exists():
-        _attach_to_branch(Repository(str(clone)))
+    _remove(clone)
+    tree = root if (root / ".git").exists() else clone
+    own_ssh = os.environ.get("GIT_SSH_COMMAND") or command.run(["git", "config", "core.sshCommand"], 60, "/").output
+    ssh = f"{own_ssh.strip() or 'ssh'} -o BatchMode=yes -o StrictHostKeyChecking=accept-new"
+    programs = Programs(lock, {"GIT_SSH_COMMAND": ssh, "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"})
+    stored = _store_credential(root / UNFINISHED / CREDENTIALS, url, credential) if credential else None
+    # The empty value keeps the user's own helpers from storing the credential, too.
+    options = ["-c", "credential.helper=", "-c", f"credential.helper={_helper(stored)}"] if stored else []
+
+    def git(cause: FailureCause, *arguments: str) -> str:
+        problem = f"git can't check out {revision[:12]} of {url}"
+        return programs.run(["git", *options, *arguments], cause, problem, GIT_TIMEOUT, str(tree))
+
+    def download(source: str) -> None:
+        if tree == clone:
+            clone.mkdir(exist_ok=True)
+            git("access", "clone", "--quiet", "--no-checkout", "--", source, ".")
+        else:
+            git("other", "remote", "set-url", "--", "origin", source)
+            git("access", "fetch", "--quiet", "--tags", "origin")
+
+    try:
+        download(url)
+    except InstallationError as refusal:
+        # A rented machine has no key for GitHub, and a public repository needs none.
+        if refusal.cause != "access" or not _GITHUB_OVER_SSH.match(url):
+            raise
+        try:
+            download(_GITHUB_OVER_SSH.sub("https://github.com/", url))
+        except InstallationError:
+            raise refusal from None
+    on_remote = git("other", "for-each-ref", f"refs/remotes/origin/{revision}")
+    target = ["-B", revision] if on_remote and revision != "HEAD" else ["--detach"]
+    git("revision", "checkout", "--quiet", *target, f"origin/{revision}" if on_remote else revision, "--")
+    script = pathlib.Path(installation["folder"], SCRIPT).relative_to(root)
+    if not (tree / script).is_file():
+        raise InstallationError("revision", f"{url} has no {script} in {revision[:12]}")
+    _attach_to_branch(Repository(str(tree)))
+    if stored:
+        git("other", "config", "credential.helper", _helper(root / ".git" / CREDENTIALS))
+        stored.replace(tree / ".git" / CREDENTIALS)
+    if tree == clone:
         _move_into(clone, root)
-    base_python = installation["base_python"]
-    if base_python is None:
-        return {"changed": True}
-    environment = folder / ENVIRONMENT
-    if environment.exists() and not (environment / REQUIREMENTS).exists():
-        raise ReleaseError(
-            f"no run has created {environment}, so none installs packages there. Move it away, or set "
-            f"orchestrator_python={installation['python']} to use it as it is"
-        )
-    lines = _requirements(installation)
-    environment.mkdir(exist_ok=True)
-    (environment / REQUIREMENTS).touch()
-    versions = _create_environment(installation, base_python, environment)
-    if "torch" in versions:
-        # Without these constraints, another package could still make pip choose its own version.
-        pins = [f"{name}==={versions.get(name, '0')}" for name in ("torch", "torchvision")]
-        _write_lines(environment / _CONSTRAINTS, pins)
-        lines = [f"--constraint {_CONSTRAINTS}", *(line for line in lines if not _TORCH.match(line))]
-    else:
-        lines = [" ".join(installation["pip_options"]), *lines]
-    _write_lines(environment / REQUIREMENTS, lines)
-    return {"changed": True, "requirements": str(environment / REQUIREMENTS)}
 
 
-def _write_lines(path: pathlib.Path, lines: t.Iterable[str]) -> None:
-    path.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
+def _store_credential(path: pathlib.Path, url: str, credential: str) -> pathlib.Path:
+    """Write the file for git's helper `store`. In the URL, every user could read the credential, also with `ps`."""
+    scheme, _slashes, rest = url.partition("://")
+    user, _colon, password = credential.partition(":")
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="utf-8") as stream:
+        stream.write(f"{scheme}://{user}:{password}@{rest.partition('/')[0]}\n")
+    return path
+
+
+def _helper(path: pathlib.Path) -> str:
+    return f"store --file={shlex.quote(str(path))}"
 
 
 def _attach_to_branch(repository: Repository) -> None:
@@ -164,57 +218,3 @@ def _move_into(source: pathlib.Path, target: pathlib.Path) -> None:
         elif entry.is_dir() and destination.is_dir():
             _move_into(entry, destination)
     shutil.rmtree(source)
-
-
-def _requirements(installation: Installation) -> list[str]:
-    """Return the lines of the requirements files, and of the files that they include."""
-    lines: list[str] = []
-    pending, seen = [pathlib.Path(installation["folder"], name) for name in installation["requirements"]], set()
-    while pending:
-        path = pending.pop(0).resolve()
-        if not path.is_file():
-            raise ReleaseError(f"{path} does not exist; check orchestrator_requirements_files")
-        for line in [] if path in seen else path.read_text(encoding="utf-8-sig").replace("\\\n", " ").splitlines():
-            if included := _INCLUDE.match(line):
-                pending.append(path.parent / included[1])
-            else:
-                lines.append(line)
-        seen.add(path)
-    return lines
-
-
-def _create_environment(installation: Installation, base_python: str, environment: pathlib.Path) -> dict[str, str]:
-    """Create the environment, and return the versions of the packages in `_VERSIONS`."""
-    _run("the environment can't be created", base_python, "-m", "venv", "--system-site-packages", str(environment))
-    if installation["torch_folder"]:
-        # The system's packages don't include those of another virtual environment.
-        for packages in environment.glob("lib/python*/site-packages"):
-            _write_lines(packages / "machine-pytorch.pth", [installation["torch_folder"]])
-    output = _run("the environment does not work", installation["python"], "-c", _VERSIONS)
-    versions: dict[str, str] = json.loads(output.splitlines()[-1])
-    # Ansible's module `pip` runs in the new environment, and needs one of these.
-    if not versions.keys() & {"packaging", "pkg_resources"}:
-        _run("pip has failed", installation["python"], "-m", "pip", "install", "packaging")
-    return versions
-
-
-def _finish(installation: Installation) -> dict[str, object]:
-    """Check the installation, and mark it as finished."""
-    if installation["needs_cuda"]:
-        _run(f"{installation['python']} can't use CUDA", installation["python"], "-c", _SEES_CUDA)
-    revision = Repository(installation["root"]).git("rev-parse", "HEAD")
-    shutil.rmtree(pathlib.Path(installation["root"], UNFINISHED))
-    return _installed(installation, revision)
-
-
-def _installed(installation: Installation, revision: str) -> dict[str, object]:
-    sentence = f"installed RingRift {revision[:12]} in {installation['root']}"
-    return with_kinds({"changed": True, "done": [Change(sentence, "installed")], "diff": {"prepared": f"{sentence}\n"}})
-
-
-def _run(problem: str, *argv: str) -> str:
-    result = command.run(argv, _TIMEOUT, "/")
-    if result.status:
-        lines = [line.strip() for line in (result.errors or result.output).splitlines() if line.strip()]
-        raise ReleaseError(f"{problem}: {lines[-1] if lines else f'status {result.status}'}")
-    return result.output

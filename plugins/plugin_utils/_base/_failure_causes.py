@@ -53,6 +53,12 @@ _OLD_PYTHON = _cause(
     "the node's Python is too old",
     f"Install Python {MINIMUM_PYTHON_TEXT} or later, and set ansible_python_interpreter to it.",
 )
+_NO_PYTHON = _cause(
+    r"python[\d.]*'?: ((command )?not found|no such file)|no such file or directory: b?'?\S*python|"
+    r"interpreter .*not found",
+    "there is no Python on the node",
+    f"Install Python {MINIMUM_PYTHON_TEXT} or later, or set ansible_python_interpreter to it.",
+)
 # The node prints nothing in this case, so the pattern never matches. See `cause_of_launch_error`.
 _NO_SHELL = _cause(
     r"(?!)",
@@ -172,12 +178,7 @@ KNOWN_CAUSES = (
         "(`ssh-add`), and cron has no agent.",
     ),
     _OLD_PYTHON,
-    _cause(
-        r"python[\d.]*'?: ((command )?not found|no such file)|no such file or directory: b?'?\S*python|"
-        r"interpreter .*not found",
-        "there is no Python on the node",
-        f"Install Python {MINIMUM_PYTHON_TEXT} or later, or set ansible_python_interpreter to it.",
-    ),
+    _NO_PYTHON,
     _cause(
         r"deserialization failed|no start of json|could not be parsed as json",
         "the node prints text at login, which corrupts the response",
@@ -308,6 +309,11 @@ def cause_of_launch_error(error: str) -> FailureCause | None:
     if not error:
         return _NO_SHELL
     return _OLD_PYTHON if error.lower().startswith("syntaxerror") else None
+
+
+def blames_python(error: str | None) -> bool:
+    """Return whether a node could not run a module because its Python is missing or too old."""
+    return bool(error and (find_cause(error, False) or cause_of_launch_error(error)) in (_NO_PYTHON, _OLD_PYTHON))
 
 
 def host_key_command(output: str) -> Command | None:

@@ -14,6 +14,7 @@ from ...module_utils._cluster.view import NodeState
 from ...module_utils._generation.store import ChangedFile, OptionalResultKeys
 from ...module_utils._node.changes import KindOfChange
 from ...module_utils._observation.schema import Observation
+from ...module_utils._release.new_programs import FailureCause
 from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import RestartStep, ServiceResult
 
@@ -43,6 +44,13 @@ class TaskResult(t.TypedDict, total=False):
     # The results of a loop, and the item to which one of them belongs.
     results: t.Sequence[TaskResult]
     item: str
+
+
+class InstallResult(TaskResult, total=False):
+    """The result of `orchestrator_install`, with the folder that the run has chosen."""
+
+    cause: FailureCause
+    folder: str
 
 
 class ObserveResult(TaskResult, total=False):

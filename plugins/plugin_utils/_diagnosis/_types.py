@@ -51,9 +51,10 @@ class DiagnosisContext(t.NamedTuple):
     unfiltered: t.Mapping[str, _firewall.InactiveFirewall | None] = {}
     # {node: why it is in maintenance}
     maintenance: t.Mapping[str, str] = {}
-    # The finding of each node without an orchestrator, and those of them that the run does not install.
+    # The finding of each node without an orchestrator.
     not_installed: t.Mapping[str, Finding] = {}
-    bare: t.Collection[str] = ()
+    # No cluster can exist until the new machines have been installed.
+    awaits_peers: bool = False
     # HOSTS_FILE_OLDER, if the voters have a newer hosts file.
     older_hosts_file: t.Sequence[Finding] = ()
     # The digest of the hosts file on disk, without this run's edits.

@@ -109,7 +109,7 @@ def build(
     observable = set(members) - unobserved
     observed = {name: observation for name, observation in observations.items() if name in observable}
     # An entry that points to another node's machine is not a node.
-    not_expected = {*context.maintenance, *context.bare, *(context.left_alone.keys() - observations.keys())}
+    not_expected = {*context.maintenance, *context.not_installed, *(context.left_alone.keys() - observations.keys())}
 
     # A node that SSH can't reach is connected if others receive its heartbeats, but it is not a proven voter.
     views: Views = {

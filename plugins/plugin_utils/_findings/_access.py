@@ -13,7 +13,10 @@ Cause = t.Literal[
     "CONTROLLER_OFFLINE", "UNREACHABLE.silent", "UNREACHABLE.connected", "MACHINE_GONE",
     "OBSERVATION_INVALID.malformed", "OBSERVATION_INVALID.too_slow", "PROBE_FAILED.no_result",
     "PROBE_FAILED.storage_hangs", "PROBE_FAILED.leader_log", "PROBE_FAILED.leader_port", "NO_ORCHESTRATOR.worker",
-    "NO_ORCHESTRATOR.new", "NO_ORCHESTRATOR.lacks_tools", "NO_ORCHESTRATOR.no_repository",
+    "NO_ORCHESTRATOR.new", "NO_ORCHESTRATOR.lacks_tools", "NO_ORCHESTRATOR.no_repository", "NO_ORCHESTRATOR.unfinished",
+    "NO_ORCHESTRATOR.shared_folder", "NO_ORCHESTRATOR.folder", "NO_ORCHESTRATOR.disk", "NO_ORCHESTRATOR.network",
+    "NO_ORCHESTRATOR.access", "NO_ORCHESTRATOR.revision", "NO_ORCHESTRATOR.python", "NO_ORCHESTRATOR.packages",
+    "NO_ORCHESTRATOR.pytorch", "NO_ORCHESTRATOR.key_file",
     "NO_ORCHESTRATOR.voter", "SAME_MACHINE", "STARTED_ELSEWHERE", "NOT_STARTED", "BUSY", "PAUSED",
     "MAINTENANCE.by_setting", "MAINTENANCE.by_file", "MAINTENANCE.forgotten_file", "EMBEDDED_ORCHESTRATOR",
 ]  # fmt: skip
@@ -26,6 +29,11 @@ _NOT_INSTALLED = Entry(
     first=SHOW_VOLUMES,
 )
 REMOVE_MAINTENANCE_FILE = node_command("rm /etc/ringrift/maintenance", "changes")
+
+
+def _cannot_install(reason: str, remedy: str) -> Entry:
+    return Entry("high", f"RingRift can't be installed, because {reason}", f"{remedy} Then run this again.")
+
 
 CAUSES: dict[Cause, Entry] = {
     "CONTROLLER_OFFLINE": Entry(
@@ -104,7 +112,6 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "RingRift is not installed on this machine",
         "Run `stabilize`, which installs and starts it.",
-        "The run quotes the error of git or pip, and the next one continues there.",
         repair="configure",
     ),
     "NO_ORCHESTRATOR.lacks_tools": Entry(
@@ -118,6 +125,49 @@ CAUSES: dict[Cause, Entry] = {
         "RingRift is not installed on this machine, and no other node shows its repository",
         "Replace <url> with the repository that the machine can clone.",
         first=STABILIZE_NODE.with_variables(orchestrator_repository="<url>"),
+    ),
+    "NO_ORCHESTRATOR.unfinished": Entry(
+        "high",
+        "The installation of RingRift has failed, was interrupted, or is still running",
+        "Fix any error that the installation has reported. Then run this again.",
+    ),
+    "NO_ORCHESTRATOR.shared_folder": Entry(
+        "high",
+        "The node's folder belongs to another node",
+        "Give it a `ringrift_path` of its own in the hosts file. Until then, runs skip it.",
+        first=STABILIZE,
+    ),
+    "NO_ORCHESTRATOR.folder": _cannot_install(
+        "its folder is in use or not writable", "Move that away, or correct `ringrift_path` in the hosts file."
+    ),
+    "NO_ORCHESTRATOR.disk": _cannot_install(
+        "the disk is full", "Free some space, or set `ringrift_path` to a larger volume. PyTorch needs about 15 GB."
+    ),
+    "NO_ORCHESTRATOR.network": _cannot_install(
+        "the machine does not reach the repository or the package index", "Check its network, DNS and proxy."
+    ),
+    "NO_ORCHESTRATOR.access": _cannot_install(
+        "the machine can't read the repository",
+        "Give its user a deploy key, or set `orchestrator_repository` to a URL that it can read. The other nodes' "
+        "credential is not copied.",
+    ),
+    "NO_ORCHESTRATOR.key_file": _cannot_install(
+        "`orchestrator_repository_key_file` is set, and no run copies a private key to a node",
+        "Remove that setting. If the repository is private, give the machine's user a deploy key.",
+    ),
+    "NO_ORCHESTRATOR.revision": _cannot_install(
+        "the repository lacks the code", "Push the commit, or set `orchestrator_revision` or `orchestrator_repository`."
+    ),
+    "NO_ORCHESTRATOR.python": _cannot_install(
+        "the machine has no fitting Python",
+        "Install a fitting Python with its module `venv`, and set `orchestrator_python` to its path.",
+    ),
+    "NO_ORCHESTRATOR.packages": _cannot_install(
+        "pip refuses its requirements", "Commit corrected ones, or name others in `orchestrator_requirements_files`."
+    ),
+    "NO_ORCHESTRATOR.pytorch": _cannot_install(
+        "PyTorch does not compute on the machine",
+        "Check the driver with `nvidia-smi`, or rent an image whose driver and PyTorch fit RingRift's requirements.",
     ),
     "NO_ORCHESTRATOR.worker": _NOT_INSTALLED,
     "NO_ORCHESTRATOR.voter": _NOT_INSTALLED._replace(summary="This voter has lost its checkout, so it cannot vote"),

@@ -11,7 +11,8 @@ from ._entry import DIAGNOSE, PING, SHOW_LOG, SHOW_VOLUMES, STABILIZE, Severity,
 ObstacleName = t.Literal[
     "can_wait", "restart_is_futile", "change_failed", "cause_unknown", "no_torch_build", "unmanaged_stalls",
     "awaits_leader", "leader_stalled", "raft_needs_voters", "election_fails",
-    "voter_replaced", "voters_not_installed", "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
+    "voter_replaced", "voters_not_installed", "voters_new",
+    "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
     "voters_unverified", "voters_slow", "voters_removed", "voters_lost",
     "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new",
 ]  # fmt: skip
@@ -113,6 +114,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         f"For a new machine, or if it is lost for good, run `{STABILIZE} -l <limit>` instead.",
         SHOW_VOLUMES,
     ),
+    "voters_new": Obstacle("Install RingRift on <voters>.", STABILIZE),
     "voters_unreachable": Obstacle("Restore SSH access to <voters>.", PING),
     "restart_needs_ssh": Obstacle("Restore SSH access to <voters>, so that a run can safely restart <stuck>.", PING),
     "voters_hung": Obstacle(

@@ -7,6 +7,7 @@ import typing as t
 
 from ...module_utils._observation.schema import Observation, RemoteRevision
 from .._base._task_results import ObserveResult, observation_of
+from .._observation import _facts
 from ._types import CodeUpdate, NodeSettings
 
 
@@ -20,9 +21,15 @@ def agreed_revisions(observed: t.Mapping[str, ObserveResult]) -> dict[str, Remot
     for result in observed.values():
         observation = observation_of(result)
         remote = observation["offered"] if observation else None
-        if remote and remote["revision"]:
+        if remote and _is_safe(remote):
             revisions.setdefault(remote["name"], remote)
     return revisions
+
+
+def _is_safe(remote: RemoteRevision) -> bool:
+    """Return whether one node's response may become arguments of git on the others."""
+    references = (None, f"refs/heads/{remote['name']}", f"refs/tags/{remote['name']}")
+    return _facts.is_commit(remote["revision"]) and remote["reference"] in references
 
 
 def code_update(

@@ -46,6 +46,10 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
     unchanged = {**defaults("orchestrator"), **provider_defaults}
     settings["asked"] = {name.partition("_")[2] for name, value in variables.items() if value != unchanged.get(name)}
     software = observation["orchestrator"]
+    if settings["python"] == software["base_python"]:
+        # The setting has named the base of the environment that a run has created.
+        settings["python"] = None
+        settings["asked"].discard("python")
     node_python = observation["python"]
     python = node_python["in_use"] or node_python["executable"] or DEFAULT_PYTHON
     original = _original_startup.read_original_startup(observation)
@@ -73,7 +77,7 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
     set_default("service_manager", "systemd" if observation["init"] == "systemd" else "supervisord")
     set_default("on_start_hooks", provider_options.get(f"{provider}_on_start_hooks") or None, ["/root/onstart.sh"])
     settings.update(user_given=False, unmet=[], update_to=None, allowed=None, neighbours=ProviderPathUsage())
-    settings.update(installation=None, login_user=host["ssh_user"], has_configured_path=bool(host["path"]))
+    settings.update(login_user=host["ssh_user"], has_configured_path=bool(host["path"]))
     if settings["service_manager"] == "systemd":
         # The unit keeps its own values for options that the operator doesn't set.
         settings["user_given"] = "user" in settings["asked"]

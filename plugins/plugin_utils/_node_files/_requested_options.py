@@ -42,7 +42,8 @@ def unmet_options(requested: t.Container[str], settings: NodeSettings, observati
         # The original startup configuration has no sandbox.
         "sandbox": not settings["sandbox"],
         "service_manager": settings["service_manager"] == observation["service"]["manager"],
-        "python": settings["python"] == (running["argv"][0] if running["argv"] else software["interpreter"]),
+        "python": "python" not in settings["asked"]
+        or settings["python"] == (running["argv"][0] if running["argv"] else software["interpreter"]),
         "user": settings["user"] == running["user"],
         **dict.fromkeys(NEED_MANAGED_FILES, False),
     }

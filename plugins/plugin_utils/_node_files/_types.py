@@ -59,10 +59,8 @@ class CodeUpdate(t.TypedDict):
 class PlannedInstallation(Installation):
     """The installation of RingRift on an empty machine."""
 
-    # The URL, with any credential masked.
-    repository: str
-    # The operator's URL has a credential, or that of the other nodes has one that is not copied.
-    has_credential: bool
+    user: str
+    # The other nodes have a credential for the repository, which is not copied.
     omits_credential: bool
 
 
@@ -124,7 +122,6 @@ class NodeSettings(RoleOptions):
 
     # The options that the operator changed.
     asked: set[str]
-    installation: PlannedInstallation | None
     # The operator has changed the user of the node's original unit.
     user_given: bool
     # The host's `ssh_user`, and whether it has a `ringrift_path`.

@@ -6,6 +6,7 @@
 All functions are pure.
 """
 
+import re
 import typing as t
 
 from ...module_utils._cluster.view import View
@@ -93,6 +94,16 @@ def has_embedded(observation: Observation) -> bool:
 def has_orchestrator(observation: Observation) -> bool:
     """Return whether an orchestrator is installed or running on the node."""
     return bool(observation["orchestrator"]["kind"] or orchestrator_processes(observation))
+
+
+def is_commit(text: str | None) -> bool:
+    """Return whether a node's text is the full ID of a commit. Git would take other text for an option or a name."""
+    return bool(re.fullmatch(r"[0-9a-f]{40}|[0-9a-f]{64}", text or ""))
+
+
+def has_started(observation: Observation) -> bool:
+    """Return whether the machine runs an orchestrator, or has been set up to."""
+    return bool(observation["written"]["generation"] or observation["service"]["installed"] or observation["processes"])
 
 
 def unknown_preferred_leader(cluster: Cluster, observations: Observations) -> str | None:

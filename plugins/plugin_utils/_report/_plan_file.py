@@ -116,6 +116,12 @@ def build(
         else:
             paths = {name: sorted(models) for name, models in fetch["models"].items()}
             content["models"] = {"leader": fetch["leader"], "paths": paths}
+    for name, item in run_plan.get("installations", {}).items():
+        steps = [
+            f"install RingRift {item['revision'][:12]} in {item['root']} after the repairs",
+            "start the orchestrator",
+        ]
+        content["nodes"][name] = {"does": steps, "why": _reasons(findings.get(name, [])), "wave": None, "jobs": None}
     for name, mac in run_plan.get("macs", {}).items():
         if mac["obstacle"]:
             content["left"][name] = [mac["obstacle"]["detail"]]
@@ -157,8 +163,6 @@ def _steps(name: str, run_plan: RunPlan, observation: Observation | None, wave_o
     if work["overlay"]:
         steps.append("start the Tailscale daemon")
     if name in run_plan["configure"]:
-        if installation := work["installation"]:
-            steps.append(f"install RingRift {installation['revision'][:12]} in {installation['root']}")
         steps += [f"install release {item['release']}" for item in work["installs"]]
         paths = [item["path"] for item in work["files"] if not is_up_to_date(item, observation)]
         steps.append(f"write generation {work['generation']}: {_text.join_names(paths, 12) or 'its records'}")

@@ -129,12 +129,11 @@ def commit_changes(run_plan: RunPlan, observations: Observations) -> list[str]:
 def installations(run_plan: RunPlan) -> list[str]:
     """List the code that empty machines get."""
     texts = []
-    for name, work in run_plan["nodes"].items():
-        if item := work.get("installation"):
-            note = ", without the credential in the other nodes' URL" if item["omits_credential"] else ""
-            # Ansible hides every text that comes from a vault.
-            repository = mask_secrets(item["repository"], mask_placeholder="the repository in your vault")
-            texts.append((name, f"RingRift {item['revision'][:12]} from {repository}{note}"))
+    for name, item in run_plan.get("installations", {}).items():
+        note = ", without the other nodes' credential" if item["omits_credential"] else ""
+        # Ansible hides every text that comes from a vault.
+        repository = mask_secrets(item["repository"], mask_placeholder="the repository in your vault")
+        texts.append((name, f"RingRift {item['revision'][:12]} from {repository}{note}"))
     return [
         f"install  {_text.compact_names(names)}: {_text.one_line(text)}"
         for names, text in _console.group_by_text(texts)

@@ -44,6 +44,9 @@ def collect(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], policy: 
             restarts.append(name)
         if name in restarts or work.get("fetches") or work.get("installs"):
             commits[name] = _code_afterwards(work, observation)
+    for name, installation in run_plan.get("installations", {}).items():
+        restarts.append(name)
+        commits[name] = installation["revision"]
     for name, mac in run_plan.get("macs", {}).items():
         if mac["reason"] and not mac["obstacle"]:
             restarts.append(name)
@@ -68,7 +71,7 @@ def is_restarted(name: str, run_plan: RunPlan, observation: Observation) -> bool
 
 def _code_afterwards(work: NodeWork, observation: Observation) -> str | None:
     """Return the commit or release that a node gets. Without an update, a restart loads what is on its disk."""
-    if checkout := work.get("fetches") or work.get("installation"):
+    if checkout := work.get("fetches"):
         return checkout["revision"]
     if releases := work.get("installs"):
         return releases[-1]["release"]

@@ -160,7 +160,6 @@ class NodeWork(_NodeWork, total=False):
     keep: int
     writable_by: WritableBy
     situation: Situation
-    installation: PlannedInstallation | None
     installs: list[ReleaseArguments]
     fetches: CheckoutArguments | None
     stale_locks: LockArguments | None
@@ -368,6 +367,8 @@ class ModelFetch(t.TypedDict):
 class OptionalPart(t.TypedDict, total=False):
     model_fetch: ModelFetch | None
     macs: dict[str, MacPlan]
+    # The empty machines that get RingRift after the repairs (`_second_pass`).
+    installations: dict[str, PlannedInstallation]
     # The run adds a machine or corrects which work a node gets, which the leader only learns at its start.
     changes_workers: bool
     trial: TrialPart

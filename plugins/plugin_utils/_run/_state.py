@@ -19,6 +19,7 @@ from .._base._task_results import (
     FetchResult,
     HealthResult,
     HostsFileResult,
+    InstallResult,
     LeaseResult,
     ObserveResult,
     PauseResult,
@@ -37,6 +38,7 @@ LIMITED_TO = "__p2p_limited_to"
 FIRST_CHECK, FINAL_CHECK = "p2p_observed", "p2p_observed_again"
 # The steps at the end of a run, each of which is a task of its own.
 _FINAL_STEPS: dict[StepName, str] = {
+    "installed": "__p2p_installed",
     "hosts_file_restored": "__p2p_hosts_file_restored",
     "followed": "__p2p_followed",
     "withdrawn": "p2p_withdrawn",
@@ -59,6 +61,7 @@ class NodeResults:
         self.cleared_locks: TaskResult = variables.get("__p2p_locks_cleared") or {}
         self.evidence: ArchiveResult = variables.get("p2p_evidence_kept") or {}
         self.model_download: FetchResult = variables.get(_FINAL_STEPS["models_copied"]) or {}
+        self.installation: InstallResult = variables.get(_FINAL_STEPS["installed"]) or {}
         self.wait: NodeWait = (variables.get("__p2p_awaited") or {}).get("wait") or NodeWait()
         self.final_steps: dict[StepName, TaskResult] = {
             step: variables.get(name) or {} for step, name in _FINAL_STEPS.items()
@@ -116,6 +119,8 @@ class RunState:
         # The nodes that a task waits for after its first report, and the run that this one continues.
         self.awaited: list[str] = (variables.get("p2p_report_written") or {}).get("awaited") or []
         self.continues: str | None = variables.get(CONTINUES)
+        # After the installations, the run makes a second pass. This is the ID of the first, which has a report too.
+        self.first_pass: str | None = variables.get("__p2p_first_pass") or None
         # The failure or refusal that has ended the work early.
         self.stopped: TaskResult = variables.get("p2p_stopped") or {}
         self.health_wait: HealthResult = variables.get("p2p_waited") or {}
@@ -213,6 +218,10 @@ class RunState:
     def wait_is_stopped(self) -> bool:
         """Whether a long wait has ended because of a failure or another run."""
         return any(self.node(name).wait.get("is_stopped") for name in self.awaited)
+
+    def installations(self) -> dict[str, InstallResult]:
+        """Return the result of each installation that has preceded this pass."""
+        return {name: node.installation for name, node in self.nodes.items() if "folder" in node.installation}
 
     def outcome(self, name: str) -> NodeOutcome:
         """Return the outcome of a node. It is empty if the run does not work on that node."""

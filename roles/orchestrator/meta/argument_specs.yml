@@ -35,7 +35,8 @@ argument_specs:
       orchestrator_repository_key_file:
         description:
           - With O(orchestrator_source=git), a private SSH key on the controller that can read the repository. Use it
-            for a deploy key, for example C(~/.ssh/ringrift-deploy).
+            for a deploy key, for example C(~/.ssh/ringrift-deploy). No run copies it to a node, so an empty machine
+            is not installed while it is set.
         type: str
         default: ""
       orchestrator_verify_tag:
@@ -94,6 +95,7 @@ argument_specs:
         description:
           - The interpreter that runs the orchestrator. By default, it is the current one, or else one that is found on
             the node. For RingRift's software, that search begins with C(venv_activate).
+          - On an empty machine, it is the base of the new virtual environment, which later runs keep using.
         type: str
       orchestrator_service_manager:
         description:

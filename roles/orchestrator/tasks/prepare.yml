@@ -4,10 +4,6 @@
 ---
 # Prepares one node for its restart. All nodes do this side by side and without the guard, so no task here may stop a process.
 # Once a node's outcome is a failure, its remaining steps do nothing.
-- name: Install RingRift on an empty machine
-  ansible.builtin.include_tasks: install.yml
-  when: __p2p_work.installation | default(none) is not none
-
 - name: Pause watchdogs, start Tailscale, and fetch code
   ansible.builtin.import_tasks: make_ready.yml
 

@@ -115,6 +115,10 @@ def test_on_a_network_file_system_the_owner_may_run_on_another_host():
     [
         ("nfs4", True),
         ("fuse", True),
+        ("virtiofs", True),
+        ("9p", True),
+        ("wekafs", True),
+        ("overlay", False),
         ("fuse.juicefs", True),
         ("fuse.lxcfs", False),
         ("fuseblk", False),

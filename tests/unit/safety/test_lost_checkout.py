@@ -25,7 +25,7 @@ STABILIZE = "ansible-playbook playbooks/stabilize.yml"
 def operator():
     """Yield the operator of a cluster whose first worker has lost its checkout."""
     # Simulated machines have no interpreters to probe.
-    probed = {"missing_programs": [], "python": None, "is_unfinished": False}
+    probed = {"missing_programs": [], "pythons": [], "is_unfinished": False, "unknown_files": []}
     with mock.patch.object(empty_machine, "probe", return_value=probed), simulation.at_work() as operator:
         operator.type(STABILIZE)
         machine = operator.cluster.machines[operator.workers[0]]

@@ -136,7 +136,7 @@ def _absent_voters(view: ClusterView) -> AbsentVoters:
                 reason = Absence.HEARTBEAT_ONLY
             else:
                 reason = Absence.UNCHECKED if name in unknown else Absence.SILENT
-        elif name in view.context.bare:
+        elif name in view.context.not_installed:
             reason = Absence.NOT_INSTALLED
         elif name in starting:
             reason = Absence.STARTING
@@ -180,8 +180,9 @@ def _with_remedy(finding: Finding, absent: AbsentVoters, usable: t.Sequence[str]
         if failure and failure.command and name in (*maybe_running, *absent[Absence.SILENT]):
             return advise("voter_replaced", [name], failure.command)
     lost, has_quorum = absent[Absence.SILENT], 2 * len(usable) > len(view.voters)
-    if absent[Absence.NOT_INSTALLED]:
-        return advise("voters_not_installed", absent[Absence.NOT_INSTALLED])
+    if empty := absent[Absence.NOT_INSTALLED]:
+        had_code = [name for name in empty if view.context.not_installed[name]["cause_name"] == "NO_ORCHESTRATOR.voter"]
+        return advise("voters_not_installed", had_code) if had_code else advise("voters_new", empty)
     if absent[Absence.STUCK]:
         return _stuck_voters.with_advice(finding, absent[Absence.STUCK], absent[Absence.HEARTBEAT_ONLY], usable, view)
     if absent[Absence.UNVERIFIED] and not (lost or maybe_running):

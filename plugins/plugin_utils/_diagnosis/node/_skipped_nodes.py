@@ -15,10 +15,22 @@ from ..._findings._catalogue import Cause, Trait
 from ..._findings._findings import Finding
 from ..._node_files import _paths
 from ..._observation import _failure_detector
-from ..._observation._facts import Observations, has_embedded, has_file, reported_node_id, responds, was_stopped
+from ..._observation._facts import (
+    Observations,
+    has_embedded,
+    has_file,
+    has_started,
+    orchestrator_processes,
+    reported_node_id,
+    responds,
+    was_stopped,
+)
 from .. import _commands
 from .._view import ClusterView
 from . import _protection
+
+# These findings are false while a node has no peer that could respond to it.
+_NEED_PEERS = (Trait.QUORUM | Trait.NO_SINGLE_LEADER).codes | {"NOT_CONNECTED", "SEEDS_UNREACHABLE", "SEED_DEAD"}
 
 
 def same_machine(observations: Observations) -> dict[str, Finding]:
@@ -37,6 +49,25 @@ def same_machine(observations: Observations) -> dict[str, Finding]:
             if name != owner:
                 evidence = [f"{name} and {owner} point to the same machine, which is {owner}"]
                 findings[name] = _findings.make("SAME_MACHINE", name, evidence)
+    return findings
+
+
+def shared_folder(observations: Observations, others: Observations) -> dict[str, Finding]:
+    """Return findings for stopped nodes whose folder belongs to another one. The `others` are outside the limit.
+
+    Two orchestrators in one folder would share their state, their locks and their code.
+    """
+    nodes, folders = {**others, **observations}, dict[str, list[str]]()
+    for name, observation in nodes.items():
+        if folder := observation["orchestrator"]["folder_id"]:
+            folders.setdefault(folder, []).append(name)
+    findings = {}
+    for names in folders.values():
+        owner = max(names, key=lambda name: (bool(orchestrator_processes(nodes[name])), has_started(nodes[name])))
+        for name in names:
+            if name != owner and name in observations and not orchestrator_processes(nodes[name]):
+                evidence = [f"{nodes[name]['orchestrator']['path']} is also the folder of {owner}, on a shared volume"]
+                findings[name] = _findings.make("NO_ORCHESTRATOR.shared_folder", name, evidence)
     return findings
 
 
@@ -98,6 +129,8 @@ def left_by_run(view: ClusterView) -> t.Iterator[Finding]:
 def with_one_finding_each(findings: t.Sequence[Finding], view: ClusterView) -> list[Finding]:
     """Replace the findings of each node that runs skip with the reason for that."""
     context = view.context
+    if context.awaits_peers:
+        findings = [finding for finding in findings if finding["code"] not in _NEED_PEERS]
     replacements = {**context.not_installed, **context.left_alone}
     reported = [*(item for item in findings if item["node"] not in replacements), *replacements.values()]
     remaining = [

@@ -33,9 +33,11 @@ class DesiredCluster(t.NamedTuple):
     nodes: dict[str, DesiredNode]
     # See `_desired_nodes.DesiredNodes`.
     refused: dict[str, list[str]]
-    not_installed: dict[str, Finding]
+    not_installed: dict[str, _installation.Decision]
     # The unprotected nodes that only a restart can protect.
     protected_by_restart: t.Collection[str]
+    # See `_installation.awaits_peers`.
+    awaits_peers: bool
 
 
 def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> DesiredCluster:
@@ -81,6 +83,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         desired.refused,
         desired.not_installed,
         unprotected.keys(),
+        _installation.awaits_peers(survey.members, desired.not_installed),
     )
 
 

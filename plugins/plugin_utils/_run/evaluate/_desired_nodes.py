@@ -9,7 +9,6 @@ import typing as t
 from ....module_utils._observation.schema import Observation, RemoteRevision
 from ..._base import _text
 from ..._base._node_plan import NodePlan
-from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
 from ..._node_files import (
     _checkout_update,
@@ -39,8 +38,8 @@ class DesiredNodes(t.NamedTuple):
     nodes: dict[str, _desired_state.DesiredNode]
     # For each skipped node, the reasons.
     refused: dict[str, list[str]]
-    # The finding of each node without an orchestrator. Those that get one are also in `nodes`.
-    not_installed: dict[str, Finding]
+    # The decision about each node without an orchestrator.
+    not_installed: dict[str, _installation.Decision]
     # The validation errors of the settings.
     errors: list[str]
 
@@ -88,13 +87,10 @@ def desired_nodes(
         try:
             settings = _node_settings.node_settings(variables, host, observation)
             if settings["source"] == "present" and not _facts.has_orchestrator(observation):
-                decision = decide_installation(name, settings)
-                desired.not_installed[name] = decision.finding
+                decision = desired.not_installed[name] = decide_installation(name, settings)
                 if decision.is_refused:
                     desired.refused[name] = decision.finding["evidence"]
-                if decision.settings is None:
-                    continue
-                settings = decision.settings
+                continue
             if node_plan["steps_down"]:
                 settings["reset_leader"] = True
             settings["unmet"] = _requested_options.unmet_options(

@@ -109,6 +109,8 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
         refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
+    if desired.awaits_peers:
+        run_plan["unsolvable_problems"] = ["Too few nodes have RingRift to form a cluster"]
     return refused(run_plan, refusals) if refusals else run_plan
 
 

@@ -5,12 +5,15 @@
 
 import collections
 import posixpath
+import re
 import typing as t
 
-from ....module_utils._node import address, secrets
+from ....module_utils._node import address
 from ....module_utils._observation.schema import EmptyMachine, Observation, Origin
-from ....module_utils._release import new_checkout, pytorch
-from ..._base import _text
+from ....module_utils._release import new_checkout, pythons, pytorch
+from ....module_utils._release.layout import ENVIRONMENT
+from ....module_utils._release.new_programs import FailureCause
+from ..._base import _changes
 from ..._base._command import Command
 from ..._base._request import INSTALLING_TASKS
 from ..._diagnosis import _activity
@@ -26,25 +29,54 @@ from ._survey import Survey
 SUBFOLDER = "ai-service"
 # At most this many nodes outside the limit are asked for their repository and commit.
 MAX_ASKED = 3
-_PACKAGES = {"pgrep": "procps"}
+_PACKAGES = {"git": "git", "lsof": "lsof", "pgrep": "procps", "rsync": "rsync"}
 _INSTALL_TAILSCALE = "curl -fsSL https://tailscale.com/install.sh | sh"
+# Git runs a command for an option, for a remote helper such as `ext::`, and for an SSH host that begins with a dash.
+_URL = re.compile(r"((https?|ssh|git)://(\w[\w.-]*@)?[\w\[]|(file://)?/|(\w[\w.-]*@)?\w[\w.-]*:(?![:-]|//))[^\s\\]+")
+_SUBFOLDER = re.compile(r"(\w[\w.-]*(/\w[\w.-]*)*)?", re.ASCII)
+_LOST: tuple[_catalogue.Cause, ...] = ("NO_ORCHESTRATOR.voter", "NO_ORCHESTRATOR.worker")
+_FAILURES: dict[FailureCause, _catalogue.Cause] = {
+    "folder": "NO_ORCHESTRATOR.folder",
+    "disk": "NO_ORCHESTRATOR.disk",
+    "network": "NO_ORCHESTRATOR.network",
+    "access": "NO_ORCHESTRATOR.access",
+    "revision": "NO_ORCHESTRATOR.revision",
+    "python": "NO_ORCHESTRATOR.python",
+    "packages": "NO_ORCHESTRATOR.packages",
+    "pytorch": "NO_ORCHESTRATOR.pytorch",
+}
 
 
 class Decision(t.NamedTuple):
     """What a run reports about a node without an orchestrator, and does there."""
 
     finding: Finding
-    # The node's settings with its installation, if this run installs it.
-    settings: NodeSettings | None = None
+    installation: PlannedInstallation | None = None
     # This run should install it, but can't.
     is_refused: bool = False
 
 
-def nodes_to_ask(observed: t.Iterable[Observation], outside: t.Iterable[str], voters: t.Container[str]) -> list[str]:
-    """Return the nodes outside the limit that are asked for the cluster's code, if any node needs an installation."""
-    if all(map(_facts.has_orchestrator, observed)):
-        return []
-    return sorted(outside, key=lambda name: name not in voters)[:MAX_ASKED]
+def nodes_to_ask(observed: t.Collection[Observation], outside: t.Iterable[str], voters: t.Container[str]) -> list[str]:
+    """Return the nodes outside the limit that a run has to check before it adds a machine.
+
+    An empty one needs the cluster's code. A checkout that the machine has never started may be any other node's.
+    """
+    names = sorted(outside, key=lambda name: name not in voters)
+    if any(_facts.has_orchestrator(item) and not _facts.has_started(item) for item in observed):
+        return names
+    return [] if all(map(_facts.has_orchestrator, observed)) else names[:MAX_ASKED]
+
+
+def awaits_peers(members: t.Collection[str], not_installed: t.Mapping[str, Decision]) -> bool:
+    """Return whether all members but one at most are new machines. No repair can connect that one."""
+    new = [decision for decision in not_installed.values() if decision.finding["cause_name"] not in _LOST]
+    return bool(new) and len(members) - len(new) <= 1
+
+
+def split_credential(url: str) -> tuple[str, str | None]:
+    """Return a URL without its `user:password` or its token, and that credential."""
+    match = re.fullmatch(r"(https?://)([^/]*)@(.*)", url, re.IGNORECASE)
+    return (f"{match[1]}{match[3]}", match[2]) if match else (url, None)
 
 
 def unused_revision(survey: Survey, nodes: t.Iterable[DesiredNode]) -> list[str]:
@@ -53,6 +85,7 @@ def unused_revision(survey: Survey, nodes: t.Iterable[DesiredNode]) -> list[str]
     is_empty = not all(map(_facts.has_orchestrator, survey.observations.values()))
     deploys = any(node.settings["source"] == "git" for node in nodes)
     is_repair = survey.task in INSTALLING_TASKS and not (survey.inputs.only_macs or survey.inputs.final)
+    is_repair = is_repair and survey.inputs.installed is None
     if is_empty or deploys or not (revision and is_repair and survey.observations):
         return []
     update = _catalogue.UPDATE_ALL.with_variables(orchestrator_revision=revision)
@@ -61,7 +94,13 @@ def unused_revision(survey: Survey, nodes: t.Iterable[DesiredNode]) -> list[str]
 
 def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
     """Return what happens to a node without an orchestrator."""
-    observation, machine = survey.observations[name], survey.observations[name]["orchestrator"]["empty_machine"]
+    observation, inputs = survey.observations[name], survey.inputs
+    machine, result = observation["orchestrator"]["empty_machine"], (inputs.installed or {}).get(name, {})
+    if result.get("failed") or result.get("unreachable"):
+        cause = _FAILURES.get(result.get("cause", "other"), "NO_ORCHESTRATOR.unfinished")
+        return Decision(
+            _findings.make(cause, name, [result["msg"] if "cause" in result else _changes.failure_reason(result)])
+        )
     evidence = [f"no orchestrator was found at {settings['path']}"]
     if machine is None or not (machine["is_unfinished"] or _is_wanted(name, survey)):
         is_voter = name in survey.voters
@@ -71,21 +110,18 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
     origin, commit = _cluster_code(survey)
     if not (origin or settings["repository"]):
         return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, evidence))
-    is_due = (
-        survey.task in (*INSTALLING_TASKS, "diagnose") and "other" in survey.repairs.repairs and name in survey.scope
-    )
-    if lacking := _missing_tools(name, machine, "python" not in settings["asked"], survey):
-        return Decision(lacking, is_refused=is_due)
+    is_selected = "other" in survey.repairs.repairs and name in survey.scope
+    is_due = is_selected and survey.task in (*INSTALLING_TASKS, "diagnose") and inputs.installed is None
     installation = _plan(name, settings, machine, origin, commit, survey)
-    if machine["is_unfinished"]:
-        evidence = [f"the installation in {installation['root']} is unfinished"]
+    # Another revision may need another Python, which the node then finds out.
+    required = origin["required_python"] if origin and installation["revision"] == commit else ""
+    if obstacles := _obstacles(name, settings, machine, installation, required, survey):
+        reasons = [line for obstacle in obstacles for line in obstacle["evidence"]]
+        return Decision({**obstacles[0], "evidence": reasons}, is_refused=is_due)
     finding = _findings.make("NO_ORCHESTRATOR.new", name, evidence)
-    if not is_due or "orchestrator" in observation["errors"]:
-        return Decision(finding)
-    return Decision(
-        finding,
-        {**settings, "path": installation["folder"], "python": installation["python"], "installation": installation},
-    )
+    if machine["is_unfinished"]:
+        finding = _findings.make("NO_ORCHESTRATOR.unfinished", name, [f"{installation['root']} is unfinished"])
+    return Decision(finding, installation if is_due and "orchestrator" not in observation["errors"] else None)
 
 
 def _is_wanted(name: str, survey: Survey) -> bool:
@@ -102,20 +138,54 @@ def _is_wanted(name: str, survey: Survey) -> bool:
 def _cluster_code(survey: Survey) -> tuple[Origin | None, str | None]:
     """Return the repository and the commit that most voters run, or else most nodes. A new commit is tried on few."""
     nodes = {**survey.inputs.others, **survey.reached}
-    software = {name: node["orchestrator"] for name, node in nodes.items() if node["orchestrator"]["origin"]}
+    software = {name: node["orchestrator"] for name, node in nodes.items()}
     commits = {name: item["running_revision"] or item["revision"] for name, item in sorted(software.items())}
+    commits = {name: commit for name, commit in commits.items() if _is_safe(software[name]["origin"], commit)}
     on_nodes = collections.Counter(commits.values())
     on_voters = collections.Counter(commit for name, commit in commits.items() if name in survey.voters)
     source = max(commits, key=lambda name: (on_voters[commits[name]], on_nodes[commits[name]]), default=None)
     return (software[source]["origin"], commits[source]) if source else (None, None)
 
 
-def _missing_tools(name: str, machine: EmptyMachine, needs_venv: bool, survey: Survey) -> Finding | None:
-    """Return a finding that names everything the machine lacks, with one command that installs it."""
-    packages = {program: _PACKAGES.get(program, program) for program in machine["missing_programs"]}
-    python = machine["python"]
-    if needs_venv and not (python and python["has_venv"]):
-        packages["venv"] = f"python{python['version'] if python else 3}-venv"
+def _is_safe(origin: Origin | None, commit: str | None) -> bool:
+    """Return whether what one machine reports about its code may become arguments of git on another one."""
+    if origin is None or not _facts.is_commit(commit):
+        return False
+    return bool(_URL.fullmatch(origin["url"]) and _SUBFOLDER.fullmatch(origin["subfolder"]))
+
+
+def _obstacles(
+    name: str,
+    settings: NodeSettings,
+    machine: EmptyMachine,
+    installation: PlannedInstallation,
+    required_python: str,
+    survey: Survey,
+) -> list[Finding]:
+    """Return all that the operator has to resolve before the installation."""
+    python = pythons.choose(installation["pythons"], required_python)
+    found = list(filter(None, [_missing_tools(name, machine, python, survey)]))
+    if python is None:
+        reason = pythons.describe_mismatch(installation["pythons"], required_python)
+        where = f" (orchestrator_python is {settings['python']})" if "python" in settings["asked"] else ""
+        found.append(_findings.make("NO_ORCHESTRATOR.python", name, [f"{reason}{where}"]))
+    if machine["unknown_files"] and settings["path"] == survey.observations[name]["orchestrator"]["path"]:
+        reason = new_checkout.describe_unknown_files(installation["root"], machine["unknown_files"])
+        found.append(_findings.make("NO_ORCHESTRATOR.folder", name, [reason]))
+    if settings["repository_key_file"]:
+        found.append(
+            _findings.make("NO_ORCHESTRATOR.key_file", name, ["it can't use orchestrator_repository_key_file"])
+        )
+    return found
+
+
+def _missing_tools(
+    name: str, machine: EmptyMachine, python: pythons.MachinePython | None, survey: Survey
+) -> Finding | None:
+    """Return a finding that names the programs that the machine lacks, with one command that installs them."""
+    packages = {program: _PACKAGES[program] for program in machine["missing_programs"] if program in _PACKAGES}
+    if python and not python["has_venv"]:
+        packages["venv"] = f"python{pytorch.format_version(pytorch.parse_version(python['version'])[:2])}-venv"
     commands = [f"apt-get update && apt-get install -y {' '.join(packages.values())}"] if packages else []
     evidence = [f"it lacks {', '.join(packages)}"] if packages else []
     if leader := _leader_behind_tailscale(survey.observations[name], survey):
@@ -135,24 +205,21 @@ def _leader_behind_tailscale(observation: Observation, survey: Survey) -> str | 
 def _plan(
     name: str, settings: NodeSettings, machine: EmptyMachine, origin: Origin | None, commit: str | None, survey: Survey
 ) -> PlannedInstallation:
-    observation, host, python = survey.observations[name], survey.cluster["hosts"][name], machine["python"]
     subfolder = origin["subfolder"] if origin else SUBFOLDER
     root = settings["path"].removesuffix(f"/{subfolder}")
     folder = posixpath.join(root, subfolder).rstrip("/")
-    has_environment = "python" not in settings["asked"]
-    has_gpu = _gpu_roles.should_work(host)
-    repository = settings["repository"] or (origin["url"] if origin else "")
+    # The setting may also name the interpreter that the installation creates.
+    names_base = "python" in settings["asked"] and not settings["python"].startswith(f"{folder}/{ENVIRONMENT}/")
+    has_gpu = _gpu_roles.should_work(survey.cluster["hosts"][name])
     return {
         "root": root,
         "folder": folder,
-        "repository": _text.one_line(secrets.mask_text(repository)),
-        "has_credential": secrets.mask_text(repository) != repository,
+        "user": settings["user"],
+        "repository": split_credential(settings["repository"] or (origin["url"] if origin else ""))[0],
         "omits_credential": bool(origin and origin["has_credential"] and not settings["repository"]),
         "revision": settings["revision"] if "revision" in settings["asked"] else commit or "HEAD",
-        "python": f"{folder}/{new_checkout.ENVIRONMENT}/bin/python" if has_environment else settings["python"],
-        "base_python": python["path"] if python and has_environment else None,
-        "torch_folder": python["torch_folder"] if python else None,
+        "pythons": [item for item in machine["pythons"] if item["path"] == settings["python"] or not names_base],
         "requirements": list(settings["requirements_files"]),
-        "pip_options": pytorch.pip_options(observation["machine"], has_gpu),
+        "pip_options": pytorch.pip_options(survey.observations[name]["machine"], has_gpu),
         "needs_cuda": has_gpu,
     }

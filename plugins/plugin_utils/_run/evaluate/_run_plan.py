@@ -60,7 +60,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         for name in survey.members
     }
     run_plan: RunPlan = {
-        **_optional_part(survey, chosen),
+        **_optional_part(survey, desired, chosen),
         **leadership,
         **_voters_part(survey, desired, chosen.diagnosis),
         **_work_part(survey, desired, chosen, jobs["later"]),
@@ -85,8 +85,10 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
     return _with_mac_handover(run_plan, survey, chosen)
 
 
-def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
+def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> OptionalPart:
     part: OptionalPart = {}
+    if installations := {name: item.installation for name, item in desired.not_installed.items() if item.installation}:
+        part["installations"] = installations
     if survey.is_rollback:
         part["second_leaders"] = chosen.second_leaders
         part["hosts_copies"] = chosen.hosts_files if chosen.copies_hosts_files else {}
@@ -246,11 +248,7 @@ def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunP
     has_edits = any(run_plan[key] for key in ("edits", "misspelt", "listed", "preferred_leader"))
     # So does a run whose file still names the leader from before a failover.
     has_edits = has_edits or bool(survey.request.gone or (survey.request.leader and survey.is_leader_edited))
-    observations = (survey.observations[name] for name in chosen.work.configure)
-    adds_machine = any(
-        not (item["written"]["generation"] or item["service"]["installed"] or item["processes"])
-        for item in observations
-    )
+    adds_machine = not all(_facts.has_started(survey.observations[name]) for name in chosen.work.configure)
     is_due = (
         has_edits or survey.inputs.recovering or run_plan["successor"] or (adds_machine and not survey.is_leader_edited)
     )
@@ -304,6 +302,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     no_nodes: WorkPart = {**empty_record(WorkPart), "reachable": run_plan["reachable"]}
     run_plan = {**run_plan, **no_nodes, **_no_file_changes(), "before": {**run_plan["before"], "work": no_work()}}
     run_plan.pop("mac_handover", None)
+    run_plan.pop("installations", None)
     return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "model_fetch": None, "act": False}
 
 

@@ -14,7 +14,7 @@ from ....module_utils._observation.schema import HostsFile, Observation, RemoteR
 from ..._base import _changes, _providers, _text
 from ..._base._request import Playbook, Request
 from ..._base._settings import Settings
-from ..._base._task_results import ConfigResult, ObserveResult
+from ..._base._task_results import ConfigResult, InstallResult, ObserveResult
 from ..._diagnosis._activity import Activity
 from ..._diagnosis._leader_log import LocalLog
 from ..._diagnosis.cluster import _hosts_file
@@ -71,6 +71,8 @@ class EvaluationInputs(t.NamedTuple):
     # For the final evaluation, the results of `_waves.not_started` and `_waves.skipped_for_jobs`.
     not_started: t.Mapping[str, str] = {}
     busy: t.Mapping[str, str] = {}
+    # In the pass that follows the installations, the result of each. It is None before.
+    installed: t.Mapping[str, InstallResult] | None = None
     # The nodes that the saved plan restarts. Where several nodes would do, the run chooses these again.
     planned: t.Collection[str] = ()
     # The hosts files of voters outside the limit (`_voter_hosts_files`).
@@ -160,6 +162,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     same_machine = _skipped_nodes.same_machine(_inputs.observations(observed))
     observations = {name: item for name, item in _inputs.observations(observed).items() if name not in same_machine}
     report_only = {**same_machine, **_skipped_nodes.started_elsewhere(observations)}
+    report_only.update(_skipped_nodes.shared_folder(observations, inputs.others))
     embedded = _skipped_nodes.with_embedded_orchestrator(observations)
     report_only.update(embedded)
     invalid = {name: item["observation_invalid"] for name, item in observed.items() if item.get("observation_invalid")}

@@ -150,7 +150,8 @@ class _LastCheck:
 
     def stays_empty(self, name: str) -> bool:
         """Return whether the node has no checkout, and this run does not install one."""
-        return self._has_finding(name, "NO_ORCHESTRATOR") and name not in self.plan["nodes"]
+        is_foreseen = self.state.is_check_mode and name in self.plan.get("installations", ())
+        return self._has_finding(name, "NO_ORCHESTRATOR") and not is_foreseen
 
     def _is_out_of_reach(self, name: str) -> bool:
         """Return whether a node may have files to roll back, but the run could not plan that."""

@@ -24,15 +24,11 @@ class NodeReadiness(NodeHousekeeping):
     def __init__(self, work: NodeWork, call: ModuleCaller, check_mode: bool, run_id: str, gets_files: bool) -> None:
         super().__init__(work, call, check_mode)
         self.run_id, self.gets_files = run_id, gets_files
-        # An action sets this if earlier tasks have installed RingRift, or have tried to.
-        self.installation: TaskResult | None = None
 
     def run(self) -> None:
         """Make the node ready for new files."""
         self.set_cordon("present")
         try:
-            if self.installation is not None:
-                unless_failed(self.record("installed", self.installation))
             self.keep_house()
             self.stop_watchdogs()
             if self.work["overlay"]:

@@ -86,17 +86,16 @@ def _running_commits(survey: Survey) -> list[str | None]:
 
 def changes_workers(survey: Survey, run_plan: RunPlan) -> bool:
     """Return whether the run adds a machine or corrects which work a node gets."""
-    configured = (survey.observations[name] for name in run_plan["configure"])
-    adds_machine = any(
-        not (node["written"]["generation"] or node["service"]["installed"] or node["processes"]) for node in configured
-    )
+    adds_machine = not all(_facts.has_started(survey.observations[name]) for name in run_plan["configure"])
+    # A preview has no second pass.
+    adds_machine = adds_machine or (survey.inputs.check_mode and "installations" in run_plan)
     return adds_machine or any(key in edits for edits in run_plan["edits"].values() for key in _WORK_KEYS)
 
 
 def may_need_repair(run_plan: RunPlan, first_plan: RunPlan) -> bool:
     """Return whether a repair may have to restart a Mac. `first_plan` is that of the run's first check."""
     has_cause = any(finding["cause_name"] in _REPAIRS for finding in run_plan["before"]["findings"])
-    return has_cause or bool(first_plan["configure"] or first_plan["edits"] or first_plan.get("macs"))
+    return has_cause or any(map(first_plan.get, ("configure", "edits", "macs", "installations")))
 
 
 def plan(

@@ -12,7 +12,6 @@ from ..._base._module_action import ActionResult, Variables
 from ..._node_files import _desired_state, _paths
 from ..._report._run_types import NodeWork
 from .._state import RunState
-from ..execute import _installation_result
 from ..execute._keep_house import NodeHousekeeping
 from ..execute._node_action import NodeAction, module_caller
 from ..execute._repair_node import GenerationWrite, LockRecord, NodeReadiness
@@ -37,8 +36,6 @@ class MakeReady(_PreparationStep):
         steps = NodeHousekeeping(t.cast(NodeWork, {}), call, check_mode)
         if work := run_plan["nodes"].get(name):
             steps = NodeReadiness(work, call, check_mode, state.setup["run"]["id"], name in run_plan["configure"])
-            if installation := work.get("installation"):
-                steps.installation = _installation_result.combine(variables, installation, check_mode)
         steps.tasks = run_plan.get("housekeeping", {}).get(name, {})
         steps.has_cordon = name in run_plan["cordon"]
         return steps

@@ -12,24 +12,15 @@ from ansible.errors import AnsibleActionFail
 
 from ..._base import _changes
 from ..._base._module_action import ActionResult, Variables
-from ..._base._settings import TASKS, ReportSettings
+from ..._base._settings import ReportSettings
 from ..._monitoring import _notify, _schedule_trial, _startup_alert
 from ..._monitoring._notify import NotificationOutcome
-from ..._report import (
-    _evidence,
-    _report,
-    _report_files,
-    _reports_directory,
-    _request,
-    _result,
-    _screen,
-    _unfinished_runs,
-)
+from ..._report import _evidence, _report, _report_files, _reports_directory, _result, _screen, _unfinished_runs
 from ..._report._run_types import RunPlan
 from ..._report._types import Report, ReportedRun, SavedPlan
 from .._state import RunState
 from ..evaluate import _rollback, _update_runs, _waves
-from ..execute import _finalize, _fulfilment, _later_runs, _long_wait, _model_copies, _soak
+from ..execute import _finalize, _fulfilment, _later_runs, _long_wait, _model_copies, _second_pass, _soak
 from ..execute._task_memory import TaskMemory
 from ..inputs import _command_line, _inputs, _invocation, _stated_request, _task_context
 from ..mac import _mac_outcome
@@ -45,6 +36,11 @@ class WriteReport(_task_context.ControllerAction):
         if state.awaited:
             return _finished(*_after_wait(state, memory), judgement)
         report, audit = self._made(state, task_vars)
+        if state.first_pass:
+            first = _task_context.report_of(setup["settings"], state.first_pass)
+            report = _second_pass.with_first_pass(report, first, state)
+        elif state.only_diagnoses or self._task.check_mode:
+            report = _second_pass.with_forecast(report, state)
         other = state.only_diagnoses or state.rolls_back or state.recovers
         preview = self._task.check_mode and not other
         plan = None
@@ -56,6 +52,9 @@ class WriteReport(_task_context.ControllerAction):
             forget=not (state.only_diagnoses or self._task.check_mode),
         )
         report["run"]["open_tasks"] = memory.after_run(report)
+        if _second_pass.is_due(state):
+            result = _finished(report, _written(report, audit, setup["settings"]), judgement)
+            return {**result, "installs": True, "failing": []}
         # The alert goes first, because the disk may be full.
         try:
             message = self._send_message(report, setup["settings"], task_vars)
@@ -254,7 +253,7 @@ def _finished(report: Report, result: ActionResult, run_plan: RunPlan) -> Action
     """Add what the tasks after the report need to the result."""
     failing = [*_reasons_to_fail(report, run_plan), *result["failing"]]
     output = {"printed_by_callback": _printed_by_callback(), "_ansible_verbose_override": True}
-    return {**result, **output, "failing": failing, "awaited": []}
+    return {**result, **output, "failing": failing, "awaited": [], "installs": False}
 
 
 def _reasons_to_fail(report: Report, run_plan: RunPlan) -> list[str]:
@@ -262,8 +261,6 @@ def _reasons_to_fail(report: Report, run_plan: RunPlan) -> list[str]:
     run = report["run"]
     if run["diagnose_only"] or run["check_mode"]:
         return report["problems"] if run_plan.get("failed") else []
-    if _request.of(run).task not in TASKS and _result.status(report) != "done":
-        return report["problems"]
     return [] if _result.status(report) == "done" else [_result.sentence(report), *report["problems"]]
 
 

@@ -14,6 +14,7 @@ import types
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _node_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import NodeResults
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports, _probe_plan
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
@@ -70,8 +71,29 @@ def test_a_node_with_full_disks_can_be_checked(tmp_path: pathlib.Path) -> None:
 def test_a_configured_interpreter_gets_the_shebang_that_ansible_replaces(variables, shebang):
     action, folders = object.__new__(observe.ActionModule), []
     action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=folders.append))
-    action._execute_module = lambda **_arguments: next(pathlib.Path(folders[0]).iterdir()).read_bytes()
-    assert action._query({}, variables).splitlines()[0] == shebang
+    action._execute_module = lambda **_arguments: {"file": next(pathlib.Path(folders[0]).iterdir()).read_bytes()}
+    assert action._query({}, variables)["file"].splitlines()[0] == shebang
+
+
+@pytest.mark.parametrize(
+    ("error", "variables", "python"),
+    [
+        ("/bin/sh: 1: /usr/bin/python3: not found", {}, "/opt/conda/bin/python"),
+        ("ringrift.p2p requires Python 3.10, but /usr/bin/python3 is 3.8.10", {}, "/opt/conda/bin/python"),
+        ("/bin/sh: 1: /srv/python: not found", {"ansible_python_interpreter": "/srv/python"}, None),
+        ("sudo: a password is required", {}, None),
+    ],
+)
+def test_the_python_of_the_image_stands_in_for_that_of_the_system(error, variables, python):
+    def execute(task_vars, **_arguments):
+        works = task_vars.get("ansible_python3_interpreter") == "/opt/conda/bin/python"
+        return {"observation": {}} if works else {"failed": True, "launch_error": error}
+
+    action = object.__new__(observe.ActionModule)
+    action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=print))
+    action._execute_module = execute
+    assert ("observation" in action._query({}, variables)) == bool(python)
+    assert action.other_python == python
 
 
 @pytest.mark.parametrize(
@@ -129,6 +151,7 @@ def options_for(monkeypatch, hosts_file, task="stabilize", **variables):
         setup={**setup, "settings": healthy.SETTINGS},
         is_verifying=False,
         expected_nodes=list,
+        node=lambda _name: NodeResults({}),
         request=types.SimpleNamespace(task=task),
     )
     monkeypatch.setattr(observe.RunState, "load", lambda _variables: state)

@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import empty_machine, software
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UNFINISHED
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import BASE_PYTHON, UNFINISHED
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.repository import Repository
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import SCRIPT
 
@@ -33,7 +33,7 @@ def test_a_credential_never_leaves_the_node(tmp_path, url, reported):
     repository = Repository(f"{tmp_path}/ai-service")
     assert empty_machine.origin(repository) is None
     repository.git("remote", "add", "origin", url)
-    expected = {"url": reported, "has_credential": url != reported, "subfolder": "ai-service"}
+    expected = {"url": reported, "has_credential": url != reported, "subfolder": "ai-service", "required_python": ""}
     assert empty_machine.origin(repository) == expected
 
 
@@ -48,8 +48,9 @@ def test_an_unfinished_installation_is_no_orchestrator(tmp_path):
     assert found["kind"] is None
     assert found["empty_machine"] == {
         "missing_programs": list(empty_machine.PROGRAMS),
-        "python": None,
+        "pythons": [],
         "is_unfinished": True,
+        "unknown_files": [],
     }
 
 
@@ -64,10 +65,40 @@ def test_an_installation_that_the_operator_has_finished_and_started_is_not_conti
     assert empty_machine.is_unfinished(node)
 
 
-def test_the_interpreter_with_pytorch_is_preferred(tmp_path):
-    for path, folder in (("usr/bin/python3", "null"), ("opt/conda/bin/python", '"/opt/conda/lib"')):
-        (tmp_path / path).parent.mkdir(parents=True)
-        (tmp_path / path).write_text(f"#!/bin/sh\necho '{{\"torch_folder\": {folder}}}'\n")
-        (tmp_path / path).chmod(0o755)
-    found = empty_machine.probe(ObservedNode({"node_id": "new"}, Files(str(tmp_path))))
-    assert found["python"] == {"path": "/opt/conda/bin/python", "torch_folder": "/opt/conda/lib"}
+def test_every_interpreter_is_reported_and_the_operators_comes_first(tmp_path):
+    paths = ["/srv/python", "/usr/bin/python3", "/opt/conda/bin/python", "/usr/bin/python3.12"]
+    for path in (tmp_path / name[1:] for name in [*paths, "/usr/bin/python3.12-config"]):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("#!/bin/sh\necho '{}'\n")
+        path.chmod(0o755)
+    found = empty_machine.probe(ObservedNode({"node_id": "new", "python": "/srv/python"}, Files(str(tmp_path))))
+    assert [python["path"] for python in found["pythons"]] == paths
+
+
+def test_the_environment_of_an_installation_wins_over_the_one_that_was_its_base(tmp_path):
+    for path in (tmp_path / "conda/bin/python", tmp_path / "ai-service/venv/bin/python"):
+        path.parent.mkdir(parents=True)
+        path.touch(0o755)
+    node = ObservedNode({"node_id": "new", "venv_activate": "source /conda/bin/activate"}, Files(str(tmp_path)))
+    node.path = "/ai-service"
+    assert software.interpreter(node) == "/conda/bin/python"
+    (tmp_path / "ai-service/venv" / BASE_PYTHON).write_text("/conda/bin/python\n")
+    assert software.interpreter(node) == "/ai-service/venv/bin/python"
+
+
+@pytest.mark.parametrize(("kind", "is_same"), [("virtiofs", True), ("ext4", False)])
+def test_two_machines_recognize_one_folder_on_a_shared_volume(tmp_path, kind, is_same):
+    (tmp_path / "proc/self").mkdir(parents=True)
+    (tmp_path / "proc/sys/kernel/random").mkdir(parents=True)
+    (tmp_path / "volume").mkdir()
+    device = tmp_path.stat().st_dev
+    (tmp_path / "proc/self/mountinfo").write_text(f"1 1 {os.major(device)}:{os.minor(device)} / / rw - {kind} a rw")
+
+    def identify(boot_id, path):
+        (tmp_path / "proc/sys/kernel/random/boot_id").write_text(boot_id)
+        node = ObservedNode({"node_id": "new"}, Files(str(tmp_path)))
+        node.path = path
+        return empty_machine.folder_id(node)
+
+    assert (identify("first", "/volume/a/ai-service") == identify("second", "/volume/a/ai-service")) == is_same
+    assert identify("first", "/volume/a/ai-service") != identify("first", "/volume/b/ai-service")

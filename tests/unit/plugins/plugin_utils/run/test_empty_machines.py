@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _checkout_update, _node_settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
     _node_table,
@@ -77,10 +77,15 @@ def rented(observed):
     """Return the same cluster with its checkouts. The empty machine has everything that an installation needs."""
     for name, item in observed.items():
         if name != FRESH:
-            origin = {"url": URL, "has_credential": False, "subfolder": "ai-service"}
+            origin = {"url": URL, "has_credential": False, "subfolder": "ai-service", "required_python": ">=3.11"}
             item["observation"]["orchestrator"].update(origin=origin, revision=COMMIT)
     python = {"path": "/usr/bin/python3", "version": "3.12", "has_venv": True, "torch_folder": "/usr/lib/python3"}
-    software(observed)["empty_machine"] = {"missing_programs": [], "python": python, "is_unfinished": False}
+    software(observed)["empty_machine"] = {
+        "missing_programs": [],
+        "pythons": [python],
+        "is_unfinished": False,
+        "unknown_files": [],
+    }
     return observed
 
 
@@ -94,25 +99,20 @@ def finding_of(judgement):
 
 
 def installation_of(judgement):
-    return judgement["nodes"][FRESH]["installation"]
+    return judgement["installations"][FRESH]
 
 
 def remembered(address):
     return {**_activity.empty(), "checkouts": {FRESH: f"{address}:22"}}
 
 
-def test_a_new_machine_gets_the_clusters_code_and_is_the_only_one_to_start(rented):
+def test_a_new_machine_gets_the_clusters_code_without_a_lease(rented):
     judgement = judge(rented)
     assert finding_of(judgement)["cause_name"] == "NO_ORCHESTRATOR.new"
-    assert judgement["waves"] == [[FRESH]]
+    assert not judgement["lease"]
     assert _plan_text.installations(judgement) == [f"install  {FRESH}: RingRift {COMMIT[:12]} from {URL}"]
     installation = installation_of(judgement)
     assert installation["needs_cuda"]
-    assert installation["python"] == f"{installation['root']}/ai-service/venv/bin/python"
-    (command,) = [
-        item["command_of"]["otherwise"] for item in judgement["nodes"][FRESH]["files"] if "command_of" in item
-    ]
-    assert (command["python"], command["directory"]) == (installation["python"], installation["folder"])
 
 
 def test_a_commit_that_only_workers_run_is_not_chosen(rented):
@@ -139,15 +139,14 @@ def test_the_operators_code_wins_and_its_credential_stays_out_of_the_plan(rented
     url = f"https://{credential}@example.invalid/fork.git"
     judgement = judge(rented, given=healthy.given_with(orchestrator_repository=url, orchestrator_revision="main"))
     assert installation_of(judgement)["revision"] == "main"
-    assert installation_of(judgement)["has_credential"]
+    assert installation_of(judgement)["repository"] == "https://example.invalid/fork.git"
     assert "s3cr3t-value" not in repr(judgement)
-    assert judgement["waves"] == [[FRESH]]
 
 
 def test_the_preview_says_that_another_nodes_credential_is_not_copied(rented):
     for name in rented.keys() - {FRESH}:
         software(rented, name)["origin"]["has_credential"] = True
-    assert _plan_text.installations(judge(rented))[0].endswith("without the credential in the other nodes' URL")
+    assert _plan_text.installations(judge(rented))[0].endswith("without the other nodes' credential")
 
 
 def test_there_is_no_built_in_repository(rented):
@@ -155,16 +154,16 @@ def test_there_is_no_built_in_repository(rented):
         software(rented, name)["origin"] = None
     judgement = judge(rented)
     assert finding_of(judgement)["cause_name"] == "NO_ORCHESTRATOR.no_repository"
-    assert FRESH not in judgement["touched"]
+    assert "installations" not in judgement
 
 
 def test_everything_that_the_machine_lacks_is_named_at_once(rented):
     machine = software(rented)["empty_machine"]
-    machine["missing_programs"], machine["python"]["has_venv"] = ["git", "pgrep"], False
+    machine["missing_programs"], machine["pythons"][0]["has_venv"] = ["git", "pgrep"], False
     port = {"addresses": ["100.64.0.1:8770"], "has_proxy": False, "errors": ["no route"]}
     rented[FRESH]["observation"]["leader_ports"] = {"hetzner-0": port}
     judgement = judge(rented)
-    assert FRESH not in judgement["touched"]
+    assert "installations" not in judgement
     assert judgement["refused"][FRESH][0] == "it lacks git, pgrep, venv"
     assert (
         "apt-get install -y git procps python3.12-venv && curl -fsSL https://tailscale.com"
@@ -186,14 +185,14 @@ def test_everything_that_the_machine_lacks_is_named_at_once(rented):
     ],
 )
 def test_only_a_new_or_named_machine_is_installed(rented, inputs, is_installed):
-    assert (FRESH in judge(rented, **inputs)["touched"]) == is_installed
+    assert ("installations" in judge(rented, **inputs)) == is_installed
 
 
 def test_a_node_with_the_collections_files_has_lost_its_checkout_unless_a_run_is_installing_it(rented):
     rented[FRESH]["observation"]["written"]["generation"] = "4-0"
     assert finding_of(judge(rented))["cause_name"] == "NO_ORCHESTRATOR.worker"
     software(rented)["empty_machine"]["is_unfinished"] = True
-    assert FRESH in judge(rented)["touched"]
+    assert FRESH in judge(rented)["installations"]
 
 
 def test_a_check_remembers_where_each_node_had_its_checkout(rented):
@@ -202,9 +201,87 @@ def test_a_check_remembers_where_each_node_had_its_checkout(rented):
     assert checkouts["hetzner-0"] == f"{healthy.address(0)}:22"
 
 
-def test_the_operators_own_interpreter_gets_no_packages(rented):
-    installation = installation_of(judge(rented, given=healthy.given_with(FRESH, orchestrator_python="/opt/python")))
-    assert (installation["python"], installation["base_python"]) == ("/opt/python", None)
+def test_the_operators_interpreter_is_the_base_of_the_environment_which_later_runs_keep(rented):
+    given, pythons = {"orchestrator_python": "/opt/python"}, software(rented)["empty_machine"]["pythons"]
+    assert finding_of(judge(rented, given=healthy.given_with(FRESH, **given)))["cause_name"] == "NO_ORCHESTRATOR.python"
+    pythons.append({**pythons[0], "path": "/opt/python"})
+    assert installation_of(judge(rented, given=healthy.given_with(FRESH, **given)))["pythons"] == pythons[1:]
+
+    host = _inputs.read_cluster(TEXT.encode(), "hosts.yaml", healthy.SETTINGS)["hosts"][FRESH]
+    for base, used in (("/opt/python", "/venv/bin/python"), ("/usr/bin/python3", "/opt/python"), (None, "/opt/python")):
+        software(rented).update(kind="field", interpreter="/venv/bin/python", base_python=base)
+        assert _node_settings.node_settings(given, host, rented[FRESH]["observation"])["python"] == used
+
+
+def test_a_python_that_is_too_old_is_named_with_the_other_obstacles(rented):
+    machine = software(rented)["empty_machine"]
+    machine["missing_programs"], machine["pythons"][0]["version"] = ["lsof"], "3.10.12"
+    judgement = judge(rented, given=healthy.given_with(orchestrator_repository_key_file="~/.ssh/deploy"))
+    assert judgement["refused"][FRESH] == [
+        "it lacks lsof",
+        "it has Python 3.10.12, and RingRift needs >=3.11",
+        "it can't use orchestrator_repository_key_file",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("key", "text"),
+    [
+        ("url", "--upload-pack=touch /tmp/ran;false"),
+        ("url", "ext::sh -c id"),
+        ("url", "ext::id"),
+        ("url", "ssh://-oProxyCommand=id/repository"),
+        ("url", "git@-oProxyCommand=id:repository"),
+        ("url", "other://example.invalid/repository"),
+        ("subfolder", "../../etc"),
+        ("subfolder", "/etc"),
+        ("revision", "--orphan=main"),
+    ],
+)
+def test_a_text_of_another_node_that_git_could_misread_is_not_used(rented, key, text):
+    for name in rented.keys() - {FRESH}:
+        (software(rented, name) if key == "revision" else software(rented, name)["origin"])[key] = text
+    assert finding_of(judge(rented))["cause_name"] == "NO_ORCHESTRATOR.no_repository"
+
+
+@pytest.mark.parametrize("url", ["git@example.invalid:a/b.git", "ssh://git@[::1]:22/a", "file:///srv/a", "/srv/a.git"])
+def test_the_usual_urls_are_used(rented, url):
+    for name in rented.keys() - {FRESH}:
+        software(rented, name)["origin"]["url"] = url
+    assert installation_of(judge(rented))["repository"] == url
+
+
+def test_a_failed_installation_needs_the_operator_and_is_not_tried_again_in_the_second_pass(rented):
+    judgement = judge(rented, installed={FRESH: {"failed": True, "cause": "disk", "msg": "No space left"}})
+    finding = finding_of(judgement)
+    assert (finding["cause_name"], finding["evidence"]) == ("NO_ORCHESTRATOR.disk", ["No space left"])
+    assert not finding["repairable"]
+    assert "installations" not in judgement
+
+
+@pytest.mark.parametrize("has_checkout", [False, True])
+def test_a_folder_that_another_node_runs_in_is_neither_installed_nor_started(rented, has_checkout):
+    software(rented)["kind"] = "field" if has_checkout else None
+    software(rented)["folder_id"] = software(rented, "vultr-1")["folder_id"] = "same"
+    outside = {"others": {"vultr-1": rented["vultr-1"]["observation"]}}
+    for judgement in (judge(rented), judge({FRESH: rented[FRESH]}, **outside)):
+        assert finding_of(judgement)["cause_name"] == "NO_ORCHESTRATOR.shared_folder"
+        assert FRESH not in [*judgement["touched"], *judgement.get("installations", ())]
+
+
+def test_a_checkout_that_was_never_started_is_compared_with_all_nodes_outside_the_limit(rented):
+    software(rented)["kind"], outside = "field", sorted(rented.keys() - {FRESH})
+    assert _installation.nodes_to_ask([rented[FRESH]["observation"]], outside, ()) == outside
+
+
+def test_the_only_node_with_ringrift_is_not_restarted_for_lack_of_peers(rented):
+    machine, new = software(rented)["empty_machine"], sorted(rented.keys() - {"hetzner-0"})
+    for name in new:
+        software(empty(rented, name), name)["empty_machine"] = machine
+    judgement = judge(healthy.unheard(rented, "hetzner-0"))
+    assert sorted(judgement["installations"]) == new
+    assert judgement["waves"] == []
+    assert "QUORUM_AT_RISK" not in [finding["code"] for finding in judgement["before"]["findings"]]
 
 
 def test_a_typed_revision_is_refused_if_no_machine_is_empty():
@@ -226,3 +303,9 @@ def test_the_advice_about_quorum_names_the_command_for_voters_that_are_new_machi
     findings = judge(empty(rented, *lost))["before"]["findings"]
     (at_risk,) = [item for item in findings if item["code"] == "QUORUM_AT_RISK"]
     assert f"run `ansible-playbook ringrift.p2p.stabilize -l {','.join(lost)}` instead" in at_risk["remedy"]
+
+
+@pytest.mark.parametrize(("revision", "reference"), [("--all", None), (COMMIT, "refs/heads/*:refs/heads/*")])
+def test_an_update_takes_only_a_plain_commit_and_branch_from_another_node(revision, reference):
+    offered = {"name": "main", "revision": revision, "reference": reference, "error": None}
+    assert _checkout_update.agreed_revisions({"first": {"observation": {"offered": offered}}}) == {}

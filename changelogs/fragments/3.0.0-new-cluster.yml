@@ -1,0 +1,18 @@
+---
+minor_changes:
+  - An installation chooses a Python that meets RingRift's ``requires-python``, also in ``/opt/conda``. It keeps the machine's PyTorch only if an
+    array passes through the GPU, and otherwise installs the pinned one. A failure gets advice by its cause.
+  - A run repairs the cluster before it installs RingRift, and holds no lease during an installation.
+  - A node whose ``/usr/bin/python3`` is missing or too old is checked with the Python in ``/opt/conda``, ``/usr/local`` or ``/venv/main``.
+breaking_changes:
+  - Every run that can change nodes exits with an error unless its result is ``done``. A script that should accept a ``stabilize`` that has
+    skipped busy nodes must read ``result=`` in the summary line.
+  - On an empty machine, ``orchestrator_python`` is the base of a new virtual environment, which gets the requirements. To install no packages,
+    set ``orchestrator_requirements_files`` to an empty list.
+security_fixes:
+  - Another node's ``origin`` can no longer run as a command on an empty machine.
+  - A password in ``orchestrator_repository`` no longer stays in ``.git/config``. Remove it there on the nodes that 2.0.0 has installed.
+bugfixes:
+  - A half-built environment is rebuilt, and an installation waits for the pip of an interrupted run.
+  - An installation accepts the key of a new git host, works with a small ``/tmp``, and refuses ``orchestrator_repository_key_file`` instead of ignoring it.
+  - A node is not started in a folder that another node uses on a shared volume. Every file system counts as shared unless it is known to be local.

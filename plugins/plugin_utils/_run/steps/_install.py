@@ -1,0 +1,24 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Install RingRift on an empty machine."""
+
+from ansible.plugins.action import ActionBase
+
+from ..._base._module_action import ActionResult, Variables
+from .._state import RunState
+from ..evaluate import _installation
+from ..execute._node_action import module_caller
+
+
+class Install(ActionBase):
+    """Carries out the planned installation. The plan has no credential, so the operator's URL is read here."""
+
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
+        super().run(tmp, task_vars)
+        variables = task_vars or {}
+        installation = RunState.load(variables).plan["installations"][variables["inventory_hostname"]]
+        url = str(self._templar.template(variables.get("orchestrator_repository")) or "")
+        arguments = {"installation": installation, "credential": _installation.split_credential(url)[1]}
+        result = module_caller(self, variables)("orchestrator_install", arguments, False)
+        return {**result, "folder": installation["folder"]}
