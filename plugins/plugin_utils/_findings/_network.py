@@ -15,7 +15,7 @@ Cause = t.Literal[
     "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
     "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
     "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "SEED_RETIRED.listed", "SEED_RETIRED.dialled",
-    "PORT_OPEN", "SEED_FOREIGN",
+    "PORT_OPEN", "SEED_FOREIGN", "PORT_CLOSED.tailscale",
 ]  # fmt: skip
 
 _NO_SEED = Entry(
@@ -131,10 +131,10 @@ CAUSES: dict[Cause, Entry] = {
     "SEEDS_REFUSED": Entry(
         "high",
         "Too few seeds are usable for a class of nodes",
-        "Give more nodes an address that these nodes can reach (`p2p_public_host` in the hosts file), or add such "
-        "seeds to `p2p_pinned_seeds`. The evidence shows what is missing.",
-        "Runs neither repair, protect nor start the orchestrators of these nodes. A node that is ephemeral, at "
-        "Vast.ai or RunPod, or reached through a relay is never a seed, even if it is pinned.",
+        "Give more nodes an address that these nodes can reach: `tailscale_ip` in the hosts file, or for earlier "
+        "RingRift also `p2p_public_host` or `p2p_pinned_seeds`. The evidence shows what is missing.",
+        "Runs neither repair, protect nor start the orchestrators of these nodes. For earlier RingRift, a node that is "
+        "ephemeral, at Vast.ai or RunPod, or reached through a relay is never a seed, even if it is pinned.",
         first=PREVIEW,
     ),
     "SEEDS_NOT_LASTING": Entry(
@@ -183,6 +183,13 @@ CAUSES: dict[Cause, Entry] = {
         "`nat_blocked: true` in its entry, and run `stabilize`.",
         "The leader can't send it jobs, and it may keep losing the leader.",
         first=node_command("nft list ruleset", "reads"),
+    ),
+    "PORT_CLOSED.tailscale": Entry(
+        "high",
+        "No node can connect to this node over Tailscale",
+        "Let the members reach its port in your tailnet's access rules and in its firewall. If it refuses all incoming "
+        "connections, run `tailscale set --shields-up=false` there.",
+        first=node_command("tailscale debug prefs", "reads"),
     ),
     "PORT_OPEN": Entry(
         "medium",

@@ -216,7 +216,7 @@ def _address_contradictions(host: Host) -> t.Iterator[_Contradiction]:
 
 def _nat_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     if host["nat_blocked"] and host["entry"].get("force_relay_mode") is False:
-        remedy = "Set force_relay_mode: true, or remove it. The node gets relays either way."
+        remedy = "Set force_relay_mode: true, or remove it."
         yield _Contradiction("force_relay_mode", "nat_blocked is true, but force_relay_mode is false", remedy)
     if host["force_relay"] and host["entry"].get("nat_blocked") is False:
         remedy = "If others can reach the node, remove force_relay_mode. Otherwise set nat_blocked: true."

@@ -20,13 +20,14 @@ class Features(t.NamedTuple):
     has_work_switches: bool
     # The leader only gives work to nodes with its own version text.
     requires_same_version: bool
+    checklist_expects_raft: bool
     # A worker stops waiting for a training after five minutes.
     abandons_long_trainings: bool
     kills_jobs_at_start: bool
     overwrites_models: bool
 
 
-TODAY = Features(True, True, True, True, False, False, False)
+TODAY = Features(True, True, True, True, True, False, False, False)
 EARLIER = Features(*(not value for value in TODAY))
 
 

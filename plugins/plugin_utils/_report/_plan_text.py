@@ -12,7 +12,9 @@ from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
 from .._diagnosis.node import _config_drift
+from .._observation import _features
 from .._observation._facts import Observations, has_code
+from .._plan import _raft
 from . import _console, _job_text, _plan_file, _request
 from ._run_types import RunPlan, RunSetup, canaries, skipped_at_once
 from ._types import PlannedWave, SavedPlan
@@ -141,9 +143,13 @@ def installations(run_plan: RunPlan) -> list[str]:
 
 
 def switched_off(run_plan: RunPlan, observations: Observations) -> list[str]:
-    """List the remote healers and the watchdogs that the run switches off."""
+    """List the remote healers, the watchdogs and the elections that the run switches off."""
     texts = [(name, "the remote healers that have a switch") for name in run_plan.get("without_healers", ())]
     for name, work in run_plan["nodes"].items():
+        if "planned" in work and work["planned"]["without_raft"] and _raft.runs_raft(observations[name]):
+            is_expected = _features.of(observations[name]).checklist_expects_raft
+            note = "; RingRift's checklist expects it to be on, but work flows without it" if is_expected else ""
+            texts.append((name, f"Raft, which elects a second leader{note}"))
         watchdogs = observations[name]["rivals"] if work["rivals"] == "disable" else ()
         active = (item for item in watchdogs if item["active"] and item["location"] not in work["leave"])
         texts += [(name, f"the watchdog {item['kind']} {item['name']}") for item in active]

@@ -75,8 +75,13 @@ def check_ports(view: ClusterView) -> t.Iterator[Finding]:
         has_other_finding = nat["declared"] or nat["observed"] or nat["moved"] or nat["closed_by"]
         if nat["asked"] < _failure_detector.MIN_WITNESSES or nat["reached"] or has_other_finding:
             continue
-        failures = f"{nat['asked']} nodes could not connect to its port {view.cluster['hosts'][name]['port']}"
-        if name in voters and len(voters) > 1:
+        host = view.cluster["hosts"][name]
+        failures = f"{nat['asked']} nodes could not connect to its port {host['port']}"
+        if host["tailscale_only"]:
+            # If it is not connected either, its Tailscale is the more likely cause.
+            if view.state["nodes"][name]["connected"]:
+                yield _findings.make("PORT_CLOSED.tailscale", name, [f"its heartbeats arrive, but {failures}"])
+        elif name in voters and len(voters) > 1:
             yield _findings.make("PORT_CLOSED.voter", name, [f"this voter responds locally, but {failures}"])
         elif name not in voters and view.state["nodes"][name]["connected"] and not _uses_relay(view.active[name]):
             yield _findings.make("PORT_CLOSED.worker", name, [f"its heartbeats arrive, but {failures}"])
