@@ -80,6 +80,8 @@ class Invariants:
             # RingRift spreads the operator's own edit of `preferred_leader`, and obeys it at a start without any run.
             counted = leaders if before.has_run else leaders - (self.named_by_hand - before.leaders)
             require(len(counted) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
+            added = sorted(leaders - before.leaders) if before.has_run and len(leaders) > 1 else []
+            require(not added, "second leader", f"the run has made {added} lead beside {sorted(leaders - {*added})}")
             self.named_by_hand = set(filter(self.may_follow_hand_edit, self.named_by_hand))
             for job in (*before.jobs, *before.users_jobs):
                 is_lost = job.status not in (None, 0) and job not in before.doomed_jobs
@@ -162,6 +164,12 @@ class Invariants:
             self.protected = set(filter(self.has_keeper_files, self.protected))
         if run.report:
             self.protected |= {name for name, node in run.report["after"]["nodes"].items() if node.get("protected")}
+
+    def check_reminder(self, before):
+        """Check that the reminder of an update has moved no node to an older commit. A commit ends with its number."""
+        for name in NODES:
+            old, new = before[name][0], self.cluster.machines[name].reflog[-1][1]
+            require(new[-4:] >= old[-4:], "reminder", f"{name} was moved from {old} back to {new}")
 
     def has_keeper_files(self, name):
         return (self.cluster.folder / name / "etc/ringrift/start").exists()

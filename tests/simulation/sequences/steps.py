@@ -78,7 +78,7 @@ class Sequences(RuleBasedStateMachine):
     @initialize(leader=leaders, by_hand=st.sets(nodes), protected=st.booleans(), mac_gossips=st.booleans())
     def begin(self, leader, by_hand, protected, mac_gossips=False):
         self.cluster = simulated.Cluster(leader, by_hand)
-        self.cluster.mac_gossips = mac_gossips
+        self.cluster.mac_gossips, self.by_hand = mac_gossips, by_hand
         self.checks = Invariants(self.cluster)
         played["sequences"] += 1
         if protected:
@@ -137,8 +137,12 @@ class Sequences(RuleBasedStateMachine):
     def follow_next(self):
         """Diagnose, and run what `next` prints, until it prints nothing to do or a task for a person."""
         playbook, variables, limit, seen = "diagnose", {}, (), []
+        is_reminder = False
         for _step in range(MAX_NEXT_STEPS):
+            files = self.checks.files()
             self.run(playbook, variables, limit=limit)
+            if is_reminder and playbook == "update":
+                self.checks.check_reminder(files)
             refusal = self.last_run.report["run"].get("refusal")
             require(not refusal, "next", f"{playbook} with {variables} on {limit} is refused: {refusal}")
             step = _next_step.next_step(self.last_run.report)
@@ -152,6 +156,7 @@ class Sequences(RuleBasedStateMachine):
             require(state not in seen, "next", f"it repeats {step.command}")
             seen.append(state)
             playbook, variables, limit = parse_command(step.command)
+            is_reminder = "is not finished on" in step.why
             if limit == (MAC,) and not self.cluster.mac:
                 # This controller is another machine, so the step must send the operator to the Mac.
                 require(re.search(rf"un this on ({MAC}|it)", step.why), "next", f"it names no machine: {step.why}")
@@ -189,6 +194,23 @@ class Sequences(RuleBasedStateMachine):
                 item.end_in(seconds)
 
     # --- events ---
+
+    @rule(names=st.one_of(st.just(NODES), st.lists(nodes, min_size=1, unique=True)))
+    def git_pull(self, names):
+        """Give checkouts a new commit without a run."""
+        self.push(is_bad=False)
+        with self.step():
+            for name in names:
+                self.cluster.machines[name].reflog.append((self.cluster.now, self.cluster.newest_commit))
+
+    @rule(name=nodes)
+    def coordinator_line(self, name):
+        """Make a node a leader through its own unit. Its managed files override that until they are taken away."""
+        if name in self.by_hand or name in (*self.checks.in_maintenance, *self.checks.stopped):
+            return
+        with self.step(name) as before:
+            before.leaders.add(name)
+            self.cluster.add_coordinator_line(name)
 
     @rule(name=nodes)
     def crash(self, name):

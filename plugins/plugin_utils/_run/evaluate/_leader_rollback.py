@@ -181,8 +181,8 @@ def _has_variable_afterwards(preview: ConfigResult, observation: Observation, is
         # The operator may have deleted the variable from the node's own files since.
         keeps_variable = stored and _facts.coordinator_settings(observation)
         return bool(keeps_variable or coordinator_lines(preview, observation))
-    # Earlier releases did not store it.
-    return bool(coordinator_lines(preview, observation)) if stored is None else stored
+    # The operator may have added it since, and earlier releases did not store it.
+    return bool(stored or coordinator_lines(preview, observation))
 
 
 def _keeps_own_startup(preview: ConfigResult, observation: Observation) -> bool:
