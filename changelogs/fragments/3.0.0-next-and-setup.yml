@@ -29,3 +29,8 @@ bugfixes:
   - >-
     The daily message lists the alerts that have cost no GPU hours. A broken pipe no longer hides an offline controller,
     an empty machine causes no ``TOKEN_MISMATCH``, and a stopped Mac is not listed as a worker.
+  - >-
+    A machine with ``status: offline`` leaves the seed lists like a retired one, and the same run restarts the nodes that
+    still dial its public address. Pinned seeds stay.
+  - >-
+    The advice in a quoted error is no longer masked because it follows a word such as ``token``.

@@ -4,8 +4,8 @@
 """Masks secrets in everything that people see: diffs, reports, log lines and messages.
 
 The value of an environment variable is only shown if its name is on an allow-list. In other text, everything is masked
-that looks like a secret by its name, format or position. When in doubt, this module masks too much, because an operator
-can still read the original on the node.
+that looks like a secret by its name, format or position, but not the rest of a sentence. When in doubt, this module
+masks too much, because an operator can still read the original on the node.
 
 The text may come from an attacker, so every regular expression must run in linear time: names only match at their
 beginning, and repetitions are bounded.
@@ -66,7 +66,7 @@ _AUTHORIZATION_HEADER = re.compile(
 _VALUE = re.compile(r"(?:\"(?:[^\"\\]|\\.)*\"|'[^']*')+|[^\s\"']+")
 # These match the text before a value, in any language: NAME=, name: , "name": , \"name\": \", --name and --name=.
 _ASSIGNMENT = re.compile(r"(?P<name>(?<![A-Za-z0-9_.-])[A-Za-z_][A-Za-z0-9_.-]*)\\?['\"]?\s*[=:]\s*\\?")
-_OPTION = re.compile(r"(?P<name>(?<![\w.-])--?[A-Za-z][\w.-]*)[= ]+")
+_OPTION = re.compile(r"(?P<name>(?<![\w.-])--?[A-Za-z][\w.-]*)(?<!\.)[= ]+")
 # If a line consists of one assignment, everything after the name is the value, including spaces.
 _ASSIGNMENT_LINE = re.compile(
     r"^(?P<name>[ \t]*(?:-[ \t]+|export[ \t]+)?['\"]?[A-Za-z_][A-Za-z0-9_.-]*)"
@@ -77,6 +77,13 @@ _ASSIGNMENT_LINE = re.compile(
 _ASSIGNMENT_WORD = re.compile(
     r"(?P<name>(?P<quote>['\"])[A-Za-z_][A-Za-z0-9_.-]*)(?P<between>=)(?P<value>(?:(?!(?P=quote)).)+)"
 )
+# In a sentence, the words after "token:" are no value. Nor are a variable's name, a path or an error number.
+_SENTENCE = re.compile(
+    r"[A-Z]?[a-z']{1,20},? [A-Za-z$(`/~]|[a-z]{1,8} --|[A-Z]{1,20}_[A-Z_]{1,60}\b|[~/][\w.-]{0,60}/|\[Errno "
+)
+# A command line may have any word after an option, so only these count as a sentence.
+_AFTER_OPTION = re.compile(r"(?:and|or|to|is|was|if|in|on|for|with|when|instead|option|argument|must|requires)[ ,.:]")
+_ERROR_NAME = re.compile(r"(?:Error|Exception|Warning)$")
 # This matches a path where a secret might be expected (SSH_KEY=/root/.ssh/id). Base64 is unlikely to have this form.
 _PATH_VALUE = re.compile(r"[~/][^+=\s]*/[^+=\s]*")
 # This matches the rest of a PEM block whose beginning was cut off.
@@ -131,7 +138,7 @@ def mask_text(content: str) -> str:
     content = _SECRET_FORMAT.sub(MASK, content)
     content = _URL_CREDENTIALS.sub(lambda match: f"{match['scheme']}{match['user']}:{MASK}@", content)
     content = _URL_TOKEN.sub(lambda match: f"{match['scheme']}{MASK}@", content)
-    content = _AUTHORIZATION_HEADER.sub(lambda match: match.group(1) + MASK, content)
+    content = _AUTHORIZATION_HEADER.sub(_mask_header, content)
     for pattern in (_ASSIGNMENT_LINE, _ASSIGNMENT_WORD):
         content = pattern.sub(_mask_value, content)
     for pattern in (_ASSIGNMENT, _OPTION):
@@ -169,7 +176,20 @@ def _mask_entry(name: str, value: t.Any) -> t.Any:
 
 @functools.lru_cache(maxsize=1024)
 def _ends_with_secret_name(prefix: str) -> bool:
-    return is_secret_name(prefix.split()[-1].strip("-'\"").replace("-", "_")) if prefix.strip() else False
+    name = prefix.split()[-1].strip("-'\"").replace("-", "_") if prefix.strip() else ""
+    return is_secret_name(name) and not _ERROR_NAME.search(name)
+
+
+def _mask_header(match: re.Match[str]) -> str:
+    is_noun = match.group().lower().rstrip(".") in ("bearer token", "basic auth", "basic authentication")
+    return match.group() if is_noun else match.group(1) + MASK
+
+
+def _is_prose(match: re.Match[str]) -> bool:
+    """Return whether a sentence goes on after a secret's name. The name at the start of a line is always a key."""
+    if match.re is _OPTION:
+        return "=" not in match.group() and bool(_AFTER_OPTION.match(match.string, match.end()))
+    return match.group() == f"{match['name']}: " and bool(_SENTENCE.match(match.string, match.end()))
 
 
 def _mask_value(match: re.Match[str]) -> str:
@@ -186,7 +206,7 @@ def _mask_values_after(pattern: re.Pattern[str], content: str) -> str:
     pieces, position = [], 0
     for match in pattern.finditer(content):
         value = _VALUE.match(content, match.end()) if _ends_with_secret_name(match["name"]) else None
-        if value and match.start() >= position:
+        if value and match.start() >= position and not _is_prose(match):
             pieces += [content[position : value.start()], _quoted_mask(value.group())]
             position = value.end()
     return "".join([*pieces, content[position:]])

@@ -6,7 +6,7 @@
 import typing as t
 
 from .._base._command import Command
-from ._entry import DIAGNOSE, PREVIEW, RESTART_NODE, STABILIZE, STABILIZE_NODE, Entry, node_command
+from ._entry import DIAGNOSE, PREVIEW, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
     "NOT_CONNECTED", "NOT_HEARD", "NOT_LISTED", "NODE_ID_MISMATCH.wrong_id", "NODE_ID_MISMATCH.other_member",
@@ -15,6 +15,7 @@ Cause = t.Literal[
     "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
     "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
     "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "SEED_RETIRED.listed", "SEED_RETIRED.dialled",
+    "SEED_RETIRED.private",
     "PORT_OPEN", "SEED_FOREIGN", "PORT_CLOSED.tailscale",
 ]  # fmt: skip
 
@@ -116,9 +117,17 @@ CAUSES: dict[Cause, Entry] = {
     "SEED_RETIRED.dialled": Entry(
         "high",
         "The orchestrator still dials the public address of a machine that has left the cluster",
-        "Restart it, because it only reads its seeds at its start. Whoever rents that address next gets the "
-        "heartbeats, with the token.",
-        first=RESTART_NODE,
+        "`stabilize` restarts it, because it only reads its seeds at its start. Whoever rents that address next gets "
+        "the heartbeats, with the token.",
+        repair="restart",
+        first=STABILIZE,
+    ),
+    "SEED_RETIRED.private": Entry(
+        "low",
+        "The node's seeds have the Tailscale address of a machine that has left the cluster",
+        "`stabilize` rewrites the lists, without a restart.",
+        repair="configure",
+        first=STABILIZE,
     ),
     "SEED_FOREIGN": Entry(
         "high",

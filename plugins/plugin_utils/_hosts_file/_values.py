@@ -254,3 +254,8 @@ def describe_value(node: YamlNode) -> str:
 def is_retired(status: str | None) -> bool:
     """Return whether a status means that the machine has left the cluster for good."""
     return (status or "").lower() in ("retired", "terminated", "destroyed", "archived", *GONE_STATUS)
+
+
+def is_off(status: str | None) -> bool:
+    """Return whether a status says that the machine does not run, so that its provider may give its address away."""
+    return is_retired(status) or (status or "").lower() in ("offline", "stopped", "suspended")

@@ -137,8 +137,6 @@ class _Planner:
         # A pinned address with a node's name only counts in clusters that have this node.
         self.pins = [pin for pin in settings["pinned_seeds"] if pin["node"] in (None, *cluster["hosts"])]
         self.retired = _retired_seeds.RetiredSeeds(cluster["hosts"], self.observations)
-        # A pin with a node's name is left out with that node, which a finding reports.
-        self.pins = [pin for pin in self.pins if pin["node"] or not self.retired.is_retired(pin["address"])]
         self.reach = _reachability.Reachability(
             self.members, self.observations, settings["away"], self.working, settings["unresponsive"]
         )
@@ -208,7 +206,9 @@ class _Planner:
             listed = self._retired_among(_retired_seeds.managed_list(written["environment"]), are_managed=True)
         else:
             listed = self._retired_among([*lists["peers"], *lists["relay_peers"]], are_managed=False)
-        return {"listed": listed, "dialled": sorted(set(dialled))}
+            # The node's own lists are only replaced for a risk.
+            listed = _retired_seeds.are_public(listed)
+        return {"listed": listed, "dialled": _retired_seeds.are_public(sorted(set(dialled)))}
 
     def _standby(self) -> str | None:
         """Choose a replacement for the preferred leader among the nodes that the run can restart."""

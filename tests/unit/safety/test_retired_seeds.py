@@ -63,24 +63,40 @@ def edit_entry(operator, name, replacement):
     os.utime(file, (operator.cluster.now, operator.cluster.now))
 
 
-def test_the_run_that_retires_a_machine_rewrites_the_lists_and_next_restarts_the_nodes(operator):
+def set_offline(operator, gone):
+    edit_entry(operator, gone, lambda match: re.sub(r"    status: .*\n", "", match[0]) + "    status: offline\n")
+
+
+@pytest.mark.parametrize("is_retired", [True, False], ids=["retired", "offline"])
+def test_one_run_rewrites_the_lists_and_restarts_the_nodes_that_dial(operator, is_retired):
     gone, address = switch_off(operator)
-    before, run = operator.processes(), operator.type(f"{STABILIZE} -e p2p_gone={gone}")
-    assert not listing(operator, address), operator.transcript()
-    assert operator.processes() == before
-    assert run.report["verdict"] == "degraded"
-    last = operator.follow(run)
-    assert not dialling(operator, address), operator.transcript()
-    assert last.report["verdict"] != "degraded"
+    if not is_retired:
+        set_offline(operator, gone)
+    before, diallers = operator.processes(), dialling(operator, address)
+    run = operator.type(f"{STABILIZE} -e p2p_gone={gone}" if is_retired else STABILIZE)
+    assert not listing(operator, address) + dialling(operator, address), operator.transcript()
+    assert [name for name, pid in operator.processes().items() if pid != before[name]] == diallers
+    assert run.report["result"]["status"] == "done"
     assert not operator.type(STABILIZE).report["changes"]
 
 
-def test_a_machine_that_is_only_offline_restarts_no_node(operator):
-    gone, _address = switch_off(operator)
-    edit_entry(operator, gone, lambda match: re.sub(r"    status: .*\n", "", match[0]) + "    status: offline\n")
+def test_a_retirement_is_not_done_while_a_training_keeps_a_node_dialling(operator):
+    gone, address = switch_off(operator)
+    busy = next(name for name in dialling(operator, address) if name in operator.workers)
+    item = operator.start_training(busy)
+    run = operator.type(f"{STABILIZE} -e p2p_gone={gone}")
+    assert (run.report["result"]["status"], dialling(operator, address)) == ("unfinished", [busy])
+    assert not item.is_lost
+
+
+def test_a_pinned_seed_stays(operator):
+    gone, address = switch_off(operator)
+    set_offline(operator, gone)
+    (operator.cluster.folder / "group_vars/p2p.yml").write_text(f"p2p_pinned_seeds: [{{address: '{address}'}}]\n")
     before = operator.processes()
-    operator.finish(STABILIZE)
+    operator.type(STABILIZE)
     assert operator.processes() == before, operator.transcript()
+    assert listing(operator, address)
 
 
 def test_a_deleted_entry_counts_as_retired(operator):

@@ -13,7 +13,7 @@ from ..._base._node_plan import NodeClass
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._plan import _reachability
+from ..._plan import _reachability, _retired_seeds
 from ..._plan._seeds import MAX_SEEDS
 from .. import _repairs
 from .._view import ClusterView, NodeView, for_each_node
@@ -51,11 +51,12 @@ def find(node: NodeView) -> t.Iterator[Finding]:
 
 
 def _retired(node: NodeView) -> t.Iterator[Finding]:
-    """Report the address of a retired machine: in the node's files, or else in its process."""
+    """Report the address of a machine that is gone, in the node's files and in its process."""
     found = node.view.plan.get("retired_seeds", {}).get(node.name)
     if found and found["listed"]:
-        yield _findings.make("SEED_RETIRED.listed", node.name, [f"its lists have {', '.join(found['listed'])}"])
-    elif found:
+        cause: Cause = "SEED_RETIRED.listed" if _retired_seeds.are_public(found["listed"]) else "SEED_RETIRED.private"
+        yield _findings.make(cause, node.name, [f"its lists have {', '.join(found['listed'])}"])
+    if found and found["dialled"]:
         yield _findings.make("SEED_RETIRED.dialled", node.name, [f"it was started with {', '.join(found['dialled'])}"])
 
 

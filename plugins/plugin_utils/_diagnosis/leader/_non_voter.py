@@ -9,7 +9,7 @@ from ..._hosts_file import _file_findings
 from ..._plan import _voter_change
 from .._view import ClusterView
 
-# With fewer voters, the leader's death would leave too few others to restart one for a failover.
+# With fewer voters, the leader's death would leave too few others to restart one for a repair.
 ROOMY_VOTERS = 5
 
 

@@ -67,6 +67,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
         diagnosis = _with_forced_restarts(diagnosis, unprotected, desired.nodes)
         diagnosis = _with_forced_restarts(diagnosis, _outdated_leaders(survey, desired, diagnosis), desired.nodes)
+        diagnosis = _with_forced_restarts(diagnosis, _dialling_strangers(survey, desired), desired.nodes)
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
         can_wait = _work_limits.restarts_that_can_wait(work.restart, survey, desired, diagnosis)
@@ -171,6 +172,12 @@ def _protected_meanwhile(
     broken = {item["node"] for item in diagnosis["findings"] if item["repairable"] and item["code"] not in harmless}
     delayed = (name for name in names if name not in broken and (name in busy or name not in work.restart))
     return [name for name in delayed if not _protect.why_unprotectable(nodes[name].rewritten(nodes[name].plan))]
+
+
+def _dialling_strangers(survey: Survey, desired: DesiredCluster) -> list[str]:
+    """Return the nodes whose process dials the public address of a machine that is gone."""
+    found = desired.plan.get("retired_seeds", {})
+    return [name for name in survey.scope if name in desired.nodes and name in found and found[name]["dialled"]]
 
 
 def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> list[str]:

@@ -8,6 +8,7 @@ import copy
 import json
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SEED_LISTS
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
 from ansible_collections.ringrift.p2p.tests.support import completion, healthy, partial, plan_clusters
 
@@ -43,7 +44,9 @@ def test_only_members_are_planned_for():
     assert "nebius-h100-1" not in planned["nodes"]
 
 
-@pytest.mark.parametrize(("status", "is_retired"), [("terminated", True), ("Terminated", True), ("offline", False)])
+@pytest.mark.parametrize(
+    ("status", "is_retired"), [("terminated", True), ("Terminated", True), ("offline", True), ("disabled", False)]
+)
 def test_the_address_of_a_retired_machine_is_found_however_its_status_is_capitalized(status, is_retired):
     cluster = plan_clusters.lab()
     cluster["hosts"]["nebius-h100-1"].update(belongs=False, status=status)
@@ -236,3 +239,13 @@ def test_incomplete_observations_can_be_planned_with():
     }
     seen = completion.observations(observations)
     assert _plan.plan(cluster, seen, PINNED)["seeds"] == _plan.plan(cluster, {}, PINNED)["seeds"]
+
+
+def test_the_tailscale_address_of_a_machine_that_is_gone_is_no_reason_for_a_restart():
+    cluster = plan_clusters.lab()
+    cluster["hosts"]["nebius-h100-1"].update(belongs=False, status="offline")
+    address = "100.64.0.50:8770"
+    written = {"generation": "4-0", "environment": dict.fromkeys(SEED_LISTS, address)}
+    seen = partial.observation({"running": {"argv": ["--peers", address]}, "written": written})
+    found = _plan.plan(cluster, {"hetzner-cpu1": seen}, {})["retired_seeds"]
+    assert found == {"hetzner-cpu1": {"listed": [address], "dialled": []}}
