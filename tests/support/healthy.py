@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_di
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
-from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SETTINGS_VARIABLE
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SETTINGS_VARIABLE, WORK_SWITCHES
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes import PublicProcess
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings, _paths, _role_options
@@ -247,8 +247,9 @@ def with_token(observed):
     return observed
 
 
-def today(observed):
-    """Give the nodes today's version of RingRift, which always has a token."""
+def today(observed, autostart=True):
+    """Give the nodes today's version of RingRift, which always has a token. By its own default, work is off."""
     for item in observed.values():
+        item["observation"]["running"]["environment"].update(dict.fromkeys(WORK_SWITCHES if autostart else (), "true"))
         item["observation"]["orchestrator"]["has_access_policy"] = True
     return with_token(observed)

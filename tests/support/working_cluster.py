@@ -11,6 +11,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Gpu, Gpus, LoggedError
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history
+from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, VOTERS, WORKER, Cluster, report_of
 
 HOUR, MODEL = 3600.0, "candidate_hex8_2p.pth"
@@ -40,6 +41,11 @@ class WorkingCluster(Cluster):
     @property
     def now(self):
         return self.worker["time"]
+
+    def today(self, autostart=True):
+        """Give the nodes today's version of RingRift, and return the cluster."""
+        healthy.today({seen["node_id"]: {"observation": seen} for seen in self.all()}, autostart)
+        return self
 
     def run(self, *kinds, age=HOUR):
         """Replace the worker's jobs. A training that ends has written its model."""

@@ -46,7 +46,7 @@ GROUPS = {
     },
     "orchestrator": {
         "Software": "orchestrator_(source|repository|revision|verify_tag|local_|shared_|requirement)",
-        "Startup": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment)",
+        "Startup": "orchestrator_(autostart|user|path|port|python|service_manager|on_start|extra_|environment)",
         "Restarts": "orchestrator_(restart|stop_|disable_rivals|keep_|hang_)",
         "Leaders": "orchestrator_(consensus|reset_leader|remote_)",
         "Secrets, sandbox and firewall": "orchestrator_(cluster_token|sandbox|firewall)",

@@ -29,6 +29,13 @@ ADVERTISE_HOST_VARIABLE = "RINGRIFT_P2P_ADVERTISE_HOST"
 PREFER_PUBLIC_VARIABLE = "RINGRIFT_PREFER_PUBLIC_IP"
 PROXY_VARIABLE = "RINGRIFT_SOCKS_PROXY"
 CLAIM_AGE_VARIABLE = "RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS"
+# Today's RingRift starts no self-play and no training by itself unless these are on. Its training services read them
+# too, in `node.conf`.
+SELFPLAY_SWITCH, TRAINING_SWITCH = WORK_SWITCHES = ("RINGRIFT_SELFPLAY_AUTOSTART", "RINGRIFT_TRAINING_AUTOSTART")
+# It replaces the version text, which the orchestrator otherwise gets from git.
+VERSION_VARIABLE = "RINGRIFT_BUILD_VERSION"
+# Without it, today's orchestrator refuses a `--host` that is neither one of these nor a loopback or Tailscale address.
+PUBLIC_BIND_VARIABLE, PRIVATE_HOSTS = "RINGRIFT_P2P_ALLOW_PUBLIC_BIND", ("auto", "localhost")
 # These switch off the loops with which a leader restarts other nodes over SSH.
 HEALER_SWITCHES = ("RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED", "RINGRIFT_CLUSTER_HEALING_ENABLED")
 # These limit how often RingRift's master loop restarts orchestrators.
@@ -61,7 +68,12 @@ PUBLIC_VARIABLES = (
     *SEED_VARIABLES,
     *(GENERATION_VARIABLE, NODE_ID_VARIABLE, COORDINATOR_VARIABLE, VOTERS_VARIABLE, STATE_DIR_VARIABLE),
     *(UPDATE_VARIABLE, CONSENSUS_VARIABLE, RAFT_VARIABLE, MEMBERSHIP_VARIABLE, SWIM_VARIABLE, PREFER_PUBLIC_VARIABLE),
-    HEALER_SWITCHES[0],
+    *(HEALER_SWITCHES[0], *WORK_SWITCHES, PUBLIC_BIND_VARIABLE),
     *"NODE_ID RINGRIFT_ENV RINGRIFT_HOME RINGRIFT_HOST RINGRIFT_LOG_LEVEL RINGRIFT_P2P_PORT RINGRIFT_PATH".split(),
     "RINGRIFT_SWIM_TRANSPORT",
 )
+
+
+def is_switched_on(value: object) -> bool:
+    """Return whether a work switch with this value is on. Unlike RingRift's other switches, it does not accept `on`."""
+    return str(value).strip().lower() in ("1", "true", "yes")

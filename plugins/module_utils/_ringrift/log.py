@@ -49,6 +49,9 @@ CLAIM_REFUSED = re.compile(
 CLAIM_DISABLED = re.compile(r"\[capacity\] (?P<node>\S+) rejected for (?P<type>training|selfplay): \w+_enabled=false")
 CLAIM_FROM_UNKNOWN = re.compile(r"Rejected claim from unknown node: (?P<node>\S+)")
 
+# The leader logs this once, soon after its start.
+TRAINING_IS_OFF = "RINGRIFT_TRAINING_AUTOSTART is off"
+
 # --- a worker's items ---
 
 # A worker logs this about twice a minute while the leader has not responded to a request for work with status 200.

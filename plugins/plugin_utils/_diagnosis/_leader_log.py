@@ -11,7 +11,7 @@ from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
-from ...module_utils._ringrift.log import EXIT_REASON, PROCESS_START, PROCESS_STOPS, STALL_MESSAGE
+from ...module_utils._ringrift.log import EXIT_REASON, PROCESS_START, PROCESS_STOPS, STALL_MESSAGE, TRAINING_IS_OFF
 from .._base._command import Command
 from .._findings._catalogue import DIAGNOSE
 from . import _access_log, _commands
@@ -47,6 +47,8 @@ class LocalLog(t.NamedTuple):
     # The variables of its launchd agents, which are not masked either, and where its start pulls new commits.
     environments: t.Sequence[t.Mapping[str, str]] = ()
     self_updates: t.Sequence[str] = ()
+    # The work switches that its next start sets, or None if no agent could be read.
+    switches: t.Mapping[str, str] | None = None
 
 
 class LeaderLog(t.NamedTuple):
@@ -73,6 +75,8 @@ class LeaderLog(t.NamedTuple):
     unknown_nodes: t.Sequence[str] = ()
     # If the leader does not respond, these are its recent errors, whichever process has logged them.
     last_errors: t.Sequence[LoggedError] = ()
+    # The running process has logged that it starts no training.
+    is_training_off: bool = False
 
     @property
     def exit_evidence(self) -> list[str]:
@@ -112,6 +116,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         disabled_work=_access_log.parse_disabled_work(itertools.chain.from_iterable(log.files.values()), started_at),
         unknown_nodes=_access_log.parse_unknown_nodes(itertools.chain.from_iterable(log.files.values()), started_at),
         last_errors=[logged_errors.masked(error) for error in recent],
+        is_training_off=bool(report and _lines_with(TRAINING_IS_OFF, log, started_at)),
     )
 
 

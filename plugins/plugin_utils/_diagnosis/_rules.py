@@ -25,7 +25,7 @@ from .node import (
     _unreachable,
     _watchdogs,
 )
-from .work import _abandoned, _jobs, _leaders_list, _logs, _models, _outcomes, _queue, _trainings
+from .work import _abandoned, _jobs, _leaders_list, _logs, _models, _outcomes, _queue, _switches, _trainings
 
 RULES: tuple[Rule, ...] = (
     # Can the node be checked and changed?
@@ -88,6 +88,7 @@ RULES: tuple[Rule, ...] = (
     _revision.find,
     _remote_healers.find,
     # Is work handed out, done and delivered?
+    _switches.find,
     _leaders_list.find,
     _outcomes.find,
     _trainings.check_missing_gpu,

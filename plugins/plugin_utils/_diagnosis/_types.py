@@ -72,6 +72,8 @@ class DiagnosisContext(t.NamedTuple):
     protected_by_restart: t.Container[str] = ()
     # What earlier checks have seen of the cluster's work.
     activity: Activity | None = None
+    # {node: its `orchestrator_autostart`}
+    autostart: t.Mapping[str, bool | None] = {}
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
     # {node: the public address at which the controller could send it commands without a token}

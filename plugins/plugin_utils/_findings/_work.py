@@ -15,6 +15,7 @@ Cause = t.Literal[
     "NO_WORK.hung_job", "NO_WORK.gpu_unused", "NO_WORK.trainings_fail", "NO_WORK.no_training",
     "NO_WORK.trains_without_gpu", "NO_WORK.training_abandoned", "NO_WORK.training_pushed", "NO_WORK.model_missing",
     "NO_WORK.model_stranded", "NO_WORK.models_unknown", "NO_WORK.leader_unreachable",
+    "NO_WORK.switched_off", "NO_WORK.mac_switch",
     "WORK_STUCK.fails_on_node", "WORK_STUCK.board_fails", "WORK_STUCK.no_data",
     "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.full",
     "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
@@ -52,6 +53,21 @@ _FIX_ERROR = "Fix the error in the evidence. The command shows the latest failur
 _DRAIN = "Find out why nobody takes the most numerous type of work, or make <leader> create less of it."
 
 CAUSES: dict[Cause, Entry] = {
+    "NO_WORK.switched_off": Entry(
+        "high",
+        "RingRift's work is switched off",
+        "Only you can decide that. To switch self-play and training on, add `orchestrator_autostart: true` to "
+        "inventory/group_vars/p2p.yml, and run `stabilize`. If they are meant to be off, set it to `false`.",
+        "RingRift's own default is off. The setting leaves its training services as they are.",
+        first=STABILIZE,
+        headline="The cluster is connected, but <effect>.",
+    ),
+    "NO_WORK.mac_switch": Entry(
+        "high",
+        "The Mac leads without your `orchestrator_autostart`, and it decides whether trainings start",
+        "Run the command on the Mac. It writes the setting into the Mac's agent, and restarts its orchestrator.",
+        first=RESTART_NODE,
+    ),
     "NO_WORK.idle_gpu": Entry(
         "high",
         "A ready GPU gets no work",

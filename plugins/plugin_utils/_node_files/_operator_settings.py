@@ -16,7 +16,7 @@ from ._types import Generation, NodeSettings
 
 # The options that affect the running process.
 _OPTIONS = frozenset(
-    "cluster_token consensus environment extra_args firewall hosts_content path port python "
+    "autostart cluster_token consensus environment extra_args firewall hosts_content path port python "
     "restart_seconds sandbox service_manager stop_seconds user".split()
 )
 # A provider has defaults for these. They always count, because running processes carry digests that include them.

@@ -27,6 +27,7 @@ from ...module_utils._ringrift.launch import (
 )
 from ...module_utils._ringrift.layout import SCRIPT
 from .._base._node_plan import NodePlan
+from .._observation import _work_switches
 from . import _adoption, _original_startup, _saved_command
 from ._types import NodeSettings, OriginalStartupSummary
 
@@ -93,6 +94,7 @@ def environment(
         CONSENSUS_VARIABLE: settings["consensus"],
         RAFT_VARIABLE: "false" if plan["without_raft"] else None,
         **dict.fromkeys(HEALER_SWITCHES, "0" if plan["coordinator"] and not settings["remote_healers"] else None),
+        **_work_switches.desired(settings["autostart"], observation),
         STATE_DIR_VARIABLE: state_dir,
         original_command.PYTHON_VARIABLE: settings["python"] if "python" in settings["asked"] else None,
         _saved_command.CORRECTED_VARIABLE: "1" if _saved_command.needs_restart(observation) else None,

@@ -8,7 +8,8 @@ import typing as t
 from ...module_utils._node import secrets
 from ...module_utils._observation import process
 from ...module_utils._observation.schema import Observation
-from ...module_utils._ringrift.launch import CONSENSUS_VARIABLE
+from ...module_utils._ringrift.launch import CONSENSUS_VARIABLE, WORK_SWITCHES, is_switched_on
+from .._observation import _work_switches
 from ._types import NodeSettings
 
 # Options that only take effect with the managed files.
@@ -32,7 +33,12 @@ def unmet_options(requested: t.Container[str], settings: NodeSettings, observati
     running, software = observation["running"], observation["orchestrator"]
     variables, arguments = masked_start_options(settings)
     has_variables = all(running["environment"].get(name) == value for name, value in variables.items())
+    switches = _work_switches.of(observation)
     met = {
+        "autostart": all(
+            is_switched_on(switches.get(name)) == settings["autostart"]
+            for name in set(WORK_SWITCHES).difference(variables)
+        ),
         "source": settings["source"] == "present",
         "cluster_token": process.fingerprint(settings["cluster_token"]) == observation["token"]["fingerprint"],
         "consensus": has_variables,

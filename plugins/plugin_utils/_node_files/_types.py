@@ -99,6 +99,7 @@ class RoleOptions(t.TypedDict):
     extra_args: list[str]
     environment: dict[str, object]
     consensus: t.Literal["bully", "hybrid", "raft"] | None
+    autostart: bool | None
     reset_leader: bool
     cluster_token: str
     hosts_content: str | None

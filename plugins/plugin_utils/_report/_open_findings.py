@@ -34,7 +34,7 @@ class OpenFindings:
             group for group in groups if group["code"] != "UNREACHABLE" or not gone.issuperset(group["nodes"])
         ]
         self.repairable = [group for group in self.groups if group["repair"]]
-        manual = [group for group in self.groups if not group["repair"] and group["code"] not in STANDING_RISKS]
+        manual = [group for group in self.groups if not group["repair"] and not is_standing(group)]
         self.manual = [group for group in manual if group["severity"] not in ("low", "info")]
         self.severe = [group for group in self.manual if group["severity"] in SEVERE]
         self.risks = [group for group in self.groups if group["code"] in STANDING_RISKS]
@@ -99,6 +99,11 @@ class OpenFindings:
         has_no_work = first["repair"] == "configure" and not self.has_work
         is_relevant = first in self.manual and (first["severity"] in SEVERE or first["out"])
         return self._first_cause([first]) if is_relevant or has_no_work else None
+
+
+def is_standing(group: FindingGroup) -> bool:
+    """Return whether a group only waits for the operator's decision, and so never displaces another step."""
+    return group["code"] in STANDING_RISKS or group["cause_name"] == "NO_WORK.switched_off"
 
 
 def _needs_step(group: FindingGroup) -> bool:

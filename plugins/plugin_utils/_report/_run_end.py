@@ -12,7 +12,7 @@ from .._base._settings import TASKS
 from .._findings._catalogue import SEVERE
 from . import _advice, _open_tasks, _request, _result, _verdict
 from ._advice import NextStep
-from ._open_findings import OpenFindings
+from ._open_findings import OpenFindings, is_standing
 from ._report import FindingGroup
 from ._snapshot import checked_none, missing_nodes
 from ._types import OpenTask, RemainingReason, Report
@@ -130,10 +130,7 @@ class RunEnd:
     def earlier_tasks(self) -> list[OpenTask]:
         """The tasks of earlier runs, once this run's own request and all severe findings are dealt with."""
         is_busy = self.status in ("refused", "failed") or self.remaining() or self._has_other_nodes
-        has_severe = any(
-            group["severity"] in SEVERE and group["code"] not in _verdict.STANDING_RISKS
-            for group in self.findings.groups
-        )
+        has_severe = any(group["severity"] in SEVERE and not is_standing(group) for group in self.findings.groups)
         if is_busy or has_severe or self.run.get("refused") or not self.after["leader_agreed"]:
             return []
         return list(

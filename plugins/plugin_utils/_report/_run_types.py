@@ -347,6 +347,7 @@ class MacPlan(t.TypedDict):
     revision: str
     head: str | None
     hosts_source: HostsSource
+    autostart: bool | None
     # In an update: the checkout's other programs that still run its earlier code.
     outdated_programs: list[str]
 
@@ -367,6 +368,8 @@ class ModelFetch(t.TypedDict):
 class OptionalPart(t.TypedDict, total=False):
     model_fetch: ModelFetch | None
     macs: dict[str, MacPlan]
+    # The `orchestrator_autostart` for a Mac.
+    autostart: bool | None
     # The empty machines that get RingRift after the repairs (`_second_pass`).
     installations: dict[str, PlannedInstallation]
     # The run adds a machine or corrects which work a node gets, which the leader only learns at its start.

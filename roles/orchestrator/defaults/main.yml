@@ -5,7 +5,7 @@
 # Not set here, and told from the node, the hosts file and the provider's role, in this order, where nobody sets them: orchestrator_source (what is
 # there already is never replaced unasked), orchestrator_user, orchestrator_path, orchestrator_port, orchestrator_python,
 # orchestrator_service_manager, orchestrator_on_start_hooks, orchestrator_hosts_content. What the node's own unit says stays where nobody sets
-# orchestrator_restart_seconds, orchestrator_stop_seconds, orchestrator_sandbox or orchestrator_consensus.
+# orchestrator_restart_seconds, orchestrator_stop_seconds, orchestrator_sandbox, orchestrator_consensus or orchestrator_autostart.
 
 # What an empty machine gets instead of the other nodes' code, and what an update or the source git deploys.
 orchestrator_repository: ""

@@ -123,6 +123,13 @@ argument_specs:
             secret with C(_KEY), C(_TOKEN) or C(_SECRET), so that it is also masked once a process runs with it.
         type: dict
         default: {}
+      orchestrator_autostart:
+        description:
+          - Whether the orchestrators start self-play and training by themselves. Today's RingRift does neither by
+            default, and a check reports that until you set this to V(true) or V(false).
+          - The Mac gets the value of most nodes. RingRift's training services are not affected.
+        type: bool
+        version_added: 3.0.0
       orchestrator_consensus:
         description:
           - How the nodes of RingRift's software choose their leader (E(RINGRIFT_CONSENSUS_MODE)). Use the same value

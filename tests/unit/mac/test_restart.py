@@ -34,7 +34,7 @@ def order(mac, leader=None, commit=None, policy="restart", hands_over=None):
     plan = {"pid": 1, "port": mac.port, "leader": leader, "hands_over": hands_over, "commit": commit}
     return {
         "name": mac.name,
-        "plan": {**plan, "revision": "main", "hosts_source": {"modified": MODIFIED}},
+        "plan": {**plan, "revision": "main", "autostart": None, "hosts_source": {"modified": MODIFIED}},
         "hosts_content": f"preferred_leader: {leader}\n",
         "policy": policy,
         "run_id": "run",

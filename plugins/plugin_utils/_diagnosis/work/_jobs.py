@@ -109,6 +109,11 @@ def has_job(view: ClusterView, work: Work, name: str, _since: float) -> bool:
     return is_used_by_others or work.has_uncounted_work(name) or not _gpus.has_no_lasting_job(node)
 
 
+def is_no_longer_idle(view: ClusterView, work: Work, name: str, since: float) -> bool:
+    """Return whether a node is known to work, or need not."""
+    return not work.starts_selfplay(name) or has_job(view, work, name, since)
+
+
 def last_work(view: ClusterView, work: Work) -> dict[str, float]:
     """Return when a check last saw each node's GPUs with a job."""
     result = {name: moment for name, moment in view.earlier["worked_at"].items() if name in view.members}
@@ -171,6 +176,7 @@ def _periods(
         elif _GPU_PROBES.isdisjoint(_status.failed_probes(node)) and None not in node["jobs"].values():
             period = result.pop(name, None)
             is_unused = _gpus.are_unused(node, host) and not work.has_uncounted_work(name)
-            if is_unused and takes_work(node, host) and applies(node):
+            may_be_idle = not work.starts_selfplay(name) and _gpus.has_no_lasting_job(node)
+            if is_unused and takes_work(node, host) and applies(node) and not may_be_idle:
                 result[name] = _activity.extended(period, work.now, work.limit)
     return result

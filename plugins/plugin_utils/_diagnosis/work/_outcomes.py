@@ -38,7 +38,7 @@ class Outcome(t.NamedTuple):
 OUTCOMES = {
     "connection": Outcome(_leader_port.failures, _leader_port.has_connected),
     "request": Outcome(_requests.failures, _requests.has_ended),
-    "job": Outcome(_jobs.idle_gpus, _jobs.has_job),
+    "job": Outcome(_jobs.idle_gpus, _jobs.is_no_longer_idle),
     "computing": Outcome(_jobs.unused_gpus, _jobs.computes),
     "completion": Outcome(_streams.failures, _streams.has_succeeded),
     "training": Outcome(_trainings.failures, _trainings.has_ended),

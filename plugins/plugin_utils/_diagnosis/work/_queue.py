@@ -19,7 +19,7 @@ from .. import _activity, _mac_commands
 from .._activity import LeadersList, Period
 from .._view import ClusterView
 from . import _logs
-from ._workers import Work, work_of
+from ._workers import Work, takes_work, work_of
 
 #: Waiting work alerts if none of its type has run or completed for this long.
 STUCK_SECONDS = 10800.0  # WORK_STUCK.waiting
@@ -115,6 +115,8 @@ def waiting_types(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Findin
 def has_started(view: ClusterView, work: Work, kind: str, since: float) -> bool:
     """Return whether an item has run or completed since then, or the leader has long stopped asking for one."""
     items, seconds = work.types.get(kind), work.now - since
+    if _is_switched_off(view, work, kind):
+        return True
     if kind == "training" and max(view.activity["trained_at"] or 0.0, _last_finished_training(view)) > since:
         return True
     completed_age = items["last_completed_age"] if items else None
@@ -194,7 +196,7 @@ def waiting_periods(view: ClusterView, work: Work) -> dict[str, Period]:
         return {} if work.is_halted else view.earlier["waiting"]
     periods = {}
     for kind, items in work.types.items():
-        if items["waiting"] and not _is_running(work, kind, items):
+        if items["waiting"] and not (_is_running(work, kind, items) or _is_switched_off(view, work, kind)):
             # The leader replaces an item that has waited for 90 minutes, so earlier checks may know of a longer wait.
             since = _activity.extended(view.earlier["waiting"].get(kind), work.now, DELAYED_SECONDS)["since"]
             if not has_just_taken_over(view.activity["leaders_list"], work.now):
@@ -203,6 +205,14 @@ def waiting_periods(view: ClusterView, work: Work) -> dict[str, Period]:
             trained_at = view.activity["trained_at"] if kind == "training" else None
             periods[kind] = Period(since=max(since, completed_at, trained_at or 0.0), seen=work.now)
     return periods
+
+
+def _is_switched_off(view: ClusterView, work: Work, kind: str) -> bool:
+    """Return whether no worker claims this type of work. The leader queues self-play whatever the switches are."""
+    if kind != "selfplay":
+        return False
+    workers = [name for name, node in work.nodes.items() if takes_work(node, view.cluster["hosts"][name])]
+    return bool(work.nodes) and not any(map(work.starts_selfplay, workers or work.nodes))
 
 
 def _is_running(work: Work, kind: str, items: WorkType) -> bool:

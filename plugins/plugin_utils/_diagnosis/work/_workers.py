@@ -8,8 +8,9 @@ import typing as t
 
 from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, WorkType
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.launch import SELFPLAY_SWITCH, is_switched_on
 from ..._base._host import Host
-from ..._observation import _running_work
+from ..._observation import _features, _running_work, _work_switches
 from ..._observation._facts import Observations, has_code, has_no_job, has_only_selfplay
 from .._view import ClusterView
 from ..node import _gpus
@@ -57,6 +58,11 @@ class Work(t.NamedTuple):
     def has_uncounted_work(self, name: str) -> bool:
         """Return whether a node does work that its job counts lack, such as a gauntlet or a job in tmux."""
         return _running_work.has_uncounted_work(self.nodes[name], [self.queue] if self.queue else [])
+
+    def starts_selfplay(self, name: str) -> bool:
+        """Return whether a node starts and claims self-play. Otherwise, its GPU is idle between trainings."""
+        node = self.nodes[name]
+        return not _features.of(node).has_work_switches or is_switched_on(_work_switches.of(node).get(SELFPLAY_SWITCH))
 
     def runs_gauntlet(self) -> bool:
         """Return whether a node reports a gauntlet. After an hour, the leader lists the item of one as waiting."""

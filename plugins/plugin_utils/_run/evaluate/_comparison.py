@@ -52,6 +52,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         refused=refusals,
         protected_by_restart=desired.protected_by_restart,
         activity=inputs.activity,
+        autostart={name: node.settings["autostart"] for name, node in nodes.items()},
         local_logs=inputs.local_logs,
         open_ports=inputs.open_ports,
     )

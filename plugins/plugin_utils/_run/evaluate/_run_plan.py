@@ -13,7 +13,7 @@ from ..._diagnosis import _cluster_state
 from ..._diagnosis._types import Diagnosis, no_work, summarize
 from ..._findings._catalogue import Trait
 from ..._node_files import _firewall, _pending
-from ..._observation import _facts, _failure_detector, _status
+from ..._observation import _facts, _failure_detector, _status, _work_switches
 from ..._plan import _raft, _wave_order
 from ..._report._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from ..._report._types import SavedPlan
@@ -86,7 +86,8 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
 
 
 def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> OptionalPart:
-    part: OptionalPart = {}
+    settings = (node.settings["autostart"] for node in chosen.nodes.values())
+    part: OptionalPart = {"autostart": _work_switches.for_unmanaged(settings)}
     if installations := {name: item.installation for name, item in desired.not_installed.items() if item.installation}:
         part["installations"] = installations
     if survey.is_rollback:

@@ -15,9 +15,10 @@ import typing as t
 from xml.parsers.expat import ExpatError
 
 from ....module_utils._node import command
-from ....module_utils._ringrift.launch import NODE_ID_VARIABLE, UPDATE_VARIABLE
+from ....module_utils._ringrift.launch import NODE_ID_VARIABLE, UPDATE_VARIABLE, WORK_SWITCHES
+from ....module_utils._ringrift.layout import LOCAL_DOTENV
 from ....module_utils._starts import invocation
-from ....module_utils._starts.environment_files import is_true
+from ....module_utils._starts.environment_files import as_environment, is_true, parse_dotenv
 from ..._base import _launchd, _regular_file
 
 FOLDER, ORCHESTRATORS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
@@ -78,6 +79,15 @@ def self_updates(agent: Agent) -> list[str]:
         if any(is_true(value) for text in commands for value in _UPDATE_ASSIGNMENT.findall(text)):
             found.append(f"{place} sets {name}")
     return found
+
+
+def work_switches(agent: Agent) -> dict[str, str]:
+    """Return the work switches that the agent's orchestrator starts with. It loads one file of variables itself."""
+    variables = agent.environment
+    with contextlib.suppress(OSError):
+        dotenv = _regular_file.read(os.path.join(agent.service_folder, LOCAL_DOTENV)).decode(errors="replace")
+        variables = {**as_environment(parse_dotenv(dotenv)), **variables}
+    return {name: variables[name] for name in WORK_SWITCHES if variables.get(name)}
 
 
 def read(home: str, pattern: str = ORCHESTRATORS) -> tuple[list[Agent], str | None]:

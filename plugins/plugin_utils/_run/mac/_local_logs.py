@@ -37,6 +37,7 @@ def read(home: str) -> dict[str, LocalLog]:
         logs[node] = _read_in_time(list(dict.fromkeys(node_paths)))._replace(
             is_running=_is_running(node),
             environments=[agent.environment for agent in own],
+            switches={name: value for agent in own for name, value in _local_agents.work_switches(agent).items()},
             self_updates=[place for agent in (*own, *watchdogs) for place in _local_agents.self_updates(agent)],
         )
     return {**logs, UNKNOWN_NODE: LocalLog(error=error)} if error else logs

@@ -9,10 +9,10 @@ import shutil
 import typing as t
 
 from ....module_utils._node import files, hosts_digest
-from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, WORK_SWITCHES, is_switched_on
 from ....module_utils._starts.environment_files import is_true
 from ..._base import _regular_file
-from ._local_agents import Agent, load_plist
+from ._local_agents import Agent, load_plist, work_switches
 
 
 class Edit(t.NamedTuple):
@@ -24,17 +24,32 @@ class Edit(t.NamedTuple):
     modified: float | None = None
 
 
-def role_edit(agent: Agent, leads: bool) -> Edit | None:
-    """Return the edit without which the agent's variable would contradict the role."""
+def role_variables(agent: Agent, leads: bool) -> dict[str, str]:
+    """Return the change without which the agent's variable would contradict the role."""
     current = agent.environment.get(COORDINATOR_VARIABLE)
     # Without the variable, the hosts file makes the Mac lead. An empty value overrides RingRift's own `.env` files, and
     # still lets the Mac's role in the hosts file keep heavy work off it.
     if (current is None or is_true(current)) if leads else (current is not None and not is_true(current)):
+        return {}
+    return {COORDINATOR_VARIABLE: "true" if leads else ""}
+
+
+def switch_variables(agent: Agent, autostart: bool | None) -> dict[str, str]:
+    """Return the changes that give the agent the operator's `orchestrator_autostart`."""
+    current = work_switches(agent)
+    wrong = (name for name in WORK_SWITCHES if autostart not in (None, is_switched_on(current.get(name))))
+    return dict.fromkeys(wrong, "true" if autostart else "")
+
+
+def agent_edit(agent: Agent, variables: t.Mapping[str, str]) -> Edit | None:
+    """Return the edit that sets these variables in the agent's file."""
+    if not variables:
         return None
-    plist, value = load_plist(agent.content), "true" if leads else ""
-    plist.setdefault("EnvironmentVariables", {})[COORDINATOR_VARIABLE] = value
+    plist = load_plist(agent.content)
+    plist.setdefault("EnvironmentVariables", {}).update(variables)
     kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
-    description = f"{'set' if leads else 'cleared'} {COORDINATOR_VARIABLE} in {os.path.basename(agent.service.path)}"
+    changes = " and ".join(f"{'set' if value else 'cleared'} {name}" for name, value in variables.items())
+    description = f"{changes} in {os.path.basename(agent.service.path)}"
     return Edit(os.path.realpath(agent.service.path), plistlib.dumps(plist, fmt=kind, sort_keys=False), description)
 
 

@@ -30,6 +30,7 @@ from ._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
 # `setup` and `stabilize` restart the Mac for these causes, with the reason that the plan shows.
 _REPAIRS: dict[_catalogue.Cause, str] = {
     "NO_WORK.refused": "so that it reads the hosts file again",
+    "NO_WORK.mac_switch": "so that it follows orchestrator_autostart",
     "LEADER_DOWN.exited": "so that the cluster has a leader",
     "LEADER_DOWN.follows": "so that the cluster has a leader",
     "LEADER_UNMANAGED.mac": "so that it no longer acts as a second leader",
@@ -203,6 +204,7 @@ class _Decision:
             "revision": revision(self.survey),
             "head": mac.checkout.head if mac and mac.checkout else None,
             "hosts_source": self.source,
+            "autostart": self.run_plan.get("autostart"),
             "outdated_programs": list(mac.outdated_programs) if mac and self.commit else [],
         }
 
@@ -236,7 +238,10 @@ class _Decision:
             return "" if first and mac.pid not in (None, first["pid"]) else "as requested"
         if self.request.task == "update":
             has_commit = mac.checkout is not None and mac.checkout.position == "same"
-            return "" if has_commit and mac.runs_checkout else "so that it runs the nodes' code"
+            if not (has_commit and mac.runs_checkout):
+                return "so that it runs the nodes' code"
+            causes = (item["cause_name"] for item in self.run_plan["before"]["findings"] if item["node"] == self.name)
+            return _REPAIRS["NO_WORK.mac_switch"] if "NO_WORK.mac_switch" in causes else ""
         if mac.pid is None and self.leader == self.name:
             return _REPAIRS["LEADER_DOWN.exited"]
         for finding in self.run_plan["before"]["findings"]:

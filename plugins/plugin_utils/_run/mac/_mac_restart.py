@@ -136,8 +136,10 @@ class _Restart:
             raise OSError(f"{self.watchdog_error}. That agent may start a second leader, so correct or remove it")
         path, modified = _local_mac.hosts_file_of(self.agent), self.plan["hosts_source"]["modified"]
         edits = [_mac_files.hosts_edit(path, self.order["hosts_content"], modified)]
-        if self.plan["leader"]:
-            edits += [_mac_files.role_edit(agent, self._leads()) for agent in (self.agent, *self.watchdogs)]
+        for agent in (self.agent, *self.watchdogs):
+            role = _mac_files.role_variables(agent, self._leads()) if self.plan["leader"] else {}
+            switches = _mac_files.switch_variables(agent, self.plan["autostart"]) if agent is self.agent else {}
+            edits.append(_mac_files.agent_edit(agent, {**role, **switches}))
         needed = list(filter(None, edits))
         for agent in (self.agent, *self._reloaded_watchdogs(needed)):
             _local_agents.validate(agent)
