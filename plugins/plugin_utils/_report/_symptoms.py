@@ -28,6 +28,9 @@ def _possible_causes(finding: ReportedFinding, by_node: FindingsByNode) -> list[
         explains = (Trait.JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
         severe = (other for other in others if other["severity"] in SEVERE)
         return [other for other in severe if other["code"] in explains or prevents_joining(other["cause_name"])]
+    blocking = [other for other in others if prevents_joining(other["cause_name"])]
+    if blocking and finding.get("obstacle") == "restart_is_futile":
+        return blocking
     if code == "START_LIMIT_HIT":
         return [other for other in others if other["code"] == "STALE_LOCK" and not explanations(other, by_node)]
     if code == "STALE_LOCK":

@@ -7,7 +7,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.address import is_tailscale
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_text
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_text, _symptoms
 from ansible_collections.ringrift.p2p.tests.support import healthy, plan_clusters
 
 NAMES = ("hetzner-a", "nebius-b", "vultr-c", "lambda-d", "vast-e")
@@ -97,6 +97,8 @@ def test_a_node_without_tailscale_gets_the_command_and_no_restart(on_tailscale, 
     assert wanted in command
     assert unwanted not in command
     assert not [item["code"] for item in findings.values() if item["node"] == LAST and item["repair"]]
+    by_node = {LAST: [item for item in findings.values() if item["node"] == LAST and item["severity"] == "high"]}
+    assert [item["code"] for item in by_node[LAST] if not _symptoms.explanations(item, by_node)] == ["OVERLAY_DOWN"]
     assert not any(LAST in wave for wave in result["waves"])
     assert not any(cause.startswith(("SEEDS_", "RELAY")) for cause in findings)
 
