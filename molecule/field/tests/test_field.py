@@ -20,8 +20,8 @@ PROJECT = os.environ["MOLECULE_PROJECT_DIRECTORY"]
 BEFORE = os.path.join(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"], "before.json")
 NODES = os.environ["LAB_NODES"].split()
 VOTERS = ("hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb")
-# One voter goes back, and workers of every other way to start.
-STAYING = ("hetzner-cpu1", "vultr-a100-20gb")
+# Workers of every way to start go back. The voters would become leaders again.
+STAYING = VOTERS
 WITH_JOBS = [word.partition(":")[0] for word in os.environ["LAB_FIELD_JOBS"].split()]
 # Whatever starts, restarts or names an orchestrator.
 MECHANISMS = re.compile(

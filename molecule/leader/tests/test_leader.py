@@ -370,6 +370,8 @@ def test_a_leader_that_alone_requires_a_token_is_reported():
 def test_undoing_all_runs_leaves_the_original_hosts_file_on_every_node(original_hosts_file):
     assert all(hosts_file_of(name) != original_hosts_file for name in MANAGED)
     done = run(f"{ROLLBACK} -e p2p_run=0 -e p2p_busy=restart")
-    assert done.status == 0 and "Raft would be enabled on it again" in " ".join(done.said.split()), done.said[-8000:]
+    assert "Raft would be enabled on it again" in " ".join(done.said.split()), done.said[-8000:]
+    assert done.report["run"]["progress"]["remaining"].keys() <= set(VOTERS), done.said[-8000:]
+    assert done.report["after"]["leader_agreed"], done.said[-8000:]
     wait_until(lambda: hosts_file_of(MAC) == original_hosts_file)
     assert {inventory.hosts_file(), *map(hosts_file_of, MANAGED)} == {original_hosts_file}

@@ -177,9 +177,13 @@ def test_two_voters_that_are_gone_for_good_are_replaced_as_the_run_says(history)
     assert quorum["alive"] == quorum["voters"], done.said[-8000:]
 
 
-def roll_back(names):
+def roll_back(names, second_leaders):
+    """Roll these nodes back, and add those that Raft would make leaders again to `second_leaders`."""
     done = run(f"ansible-playbook playbooks/rollback.yml -l {','.join(names)}")
-    assert done.status == 0, done.said[-8000:]
+    remaining = done.report["run"]["progress"]["remaining"]
+    assert all("makes a second leader" in why["detail"] for why in remaining.values()), done.said[-8000:]
+    assert (done.status == 0) == (not remaining), done.said[-8000:]
+    second_leaders.update(remaining)
     return mechanisms(WORKING - GONE)
 
 
@@ -188,10 +192,11 @@ def test_one_node_and_then_all_are_taken_back(before, history):
     now = mechanisms(WORKING - GONE)
     previous = next(state[SEEDED] for state in reversed(history) if state[SEEDED] != now[SEEDED])
     expected = {**now, SEEDED: previous}
-    now = roll_back([SEEDED])
+    skipped = set()
+    now = roll_back([SEEDED], skipped)
     assert now == expected
     for _state in history:
-        if different := [name for name in now if now[name] != before["mechanisms"][name]]:
-            now = roll_back(different)
-    assert now == {name: before["mechanisms"][name] for name in now}
+        if different := [name for name in now.keys() - skipped if now[name] != before["mechanisms"][name]]:
+            now = roll_back(different, skipped)
+    assert {name for name in now if now[name] != before["mechanisms"][name]} == skipped
     assert processes(HEALTHY, "ringrift-training_jobs") == before["training"]

@@ -47,12 +47,12 @@ MAY_DIFFER = re.compile(
 )
 
 
-def _said(playbook: str) -> list[str]:
-    """The lines of a run that ended well."""
+def _said(playbook: str, status: int = 0) -> list[str]:
+    """The lines of a run that ended with this status."""
     command = ["ansible-playbook", os.path.join(inventory.ROOT, "playbooks", playbook)]
     words = [f"--inventory={inventory.FOLDER}/p2p.yml", "--extra-vars", json.dumps(SETTINGS)]
     done = subprocess.run([*command, *words], cwd=inventory.ROOT, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-2000:]
+    assert done.returncode == status, done.stdout[-6000:] + done.stderr[-2000:]
     return done.stdout.splitlines()
 
 
@@ -212,7 +212,22 @@ def test_another_run_changes_nothing() -> None:
 def test_rollback_brings_back_what_was_there(
     before: dict[str, t.Any], commands: dict[str, str], unit: dict[str, list[str]]
 ) -> None:
-    _run("rollback.yml")
+    """Two voters would become leaders again, so they only follow once their variable is off."""
+    _said("rollback.yml", status=2)
+    report = _report()
+    assert sorted(report["run"]["progress"]["remaining"]) == VOTERS[1:]
+    assert report["after"]["leader_agreed"]
+    places = re.findall(r"On (\S+), delete RINGRIFT_IS_COORDINATOR from (\S+):(\d+)", report["next"]["why"])
+    assert [name for name, _path, _line in places] == VOTERS[1:], report["next"]["why"]
+
+    def replace(old: str, new: str) -> None:
+        for name, path, line in places:
+            containers.execute(name, "sed", "-i", f"{line}s/{old}/{new}/", path)
+            containers.execute(name, "systemctl", "daemon-reload")
+
+    replace("true", "false")
+    assert _run("rollback.yml")["after"]["leader_agreed"]
+    replace("false", "true")
     changed = _changed(before)
     assert not changed, changed
     assert _commands() == commands

@@ -14,6 +14,7 @@ if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _verdict
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Cordon, Gauntlet, Training
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
@@ -153,9 +154,10 @@ def test_a_repair_copies_an_abandoned_model_to_the_mac_once(operator):
 def test_a_stranded_model_is_not_healthy_and_next_fetches_it(operator):
     finish_training(operator, is_pushed=True)
     check = play(operator, "diagnose.yml")
-    assert check.report["verdict"] == "degraded"
+    assert _verdict.has_faults(check.report)
     run = operator.type(check.report["next"]["command"])
-    assert (causes(run), run.report["verdict"]) == (["NO_WORK.training_pushed"], "healthy")
+    # The simulated cluster has standing risks, such as its open ports.
+    assert (causes(run), _verdict.has_faults(run.report)) == (["NO_WORK.training_pushed"], False)
 
 
 def test_a_full_leader_gets_no_copy_and_an_update_is_still_done(operator, monkeypatch):
