@@ -123,6 +123,21 @@ _WAITING = (
             busy_wait="",
         ),
     ),
+    # Only a task can wait for hours, and a worker with a full queue is never idle without that.
+    Step(
+        lambda end: (
+            end.request.task not in TASKS
+            and any(
+                end.waiting and set(end.waiting) <= set(group["nodes"])
+                for group in end.findings.of_causes("SEED_RETIRED.dialled")
+            )
+        ),
+        lambda end: NextStep(
+            f"Restart {_names(end.waiting)} as the jobs there finish. This can take hours",
+            PlaybookCommand(Request("restart", tuple(end.waiting), busy_wait=_request.LONG_WAIT)),
+            waits=True,
+        ),
+    ),
     Step(
         lambda end: end.waiting and end.request.task not in TASKS,
         lambda end: end.again(f"Run this again when the jobs on {_names(end.busy or end.waiting)} have finished", True),

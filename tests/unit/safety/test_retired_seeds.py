@@ -83,9 +83,11 @@ def test_one_run_rewrites_the_lists_and_restarts_the_nodes_that_dial(operator, i
 def test_a_retirement_is_not_done_while_a_training_keeps_a_node_dialling(operator):
     gone, address = switch_off(operator)
     busy = next(name for name in dialling(operator, address) if name in operator.workers)
-    item = operator.start_training(busy)
+    item = operator.start_training(busy, 3000)
     run = operator.type(f"{STABILIZE} -e p2p_gone={gone}")
     assert (run.report["result"]["status"], dialling(operator, address)) == ("unfinished", [busy])
+    operator.follow(run)
+    assert not dialling(operator, address), operator.transcript()
     assert not item.is_lost
 
 

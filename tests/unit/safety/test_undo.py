@@ -64,7 +64,7 @@ def test_a_plain_rollback_undoes_one_run_and_offers_the_rest(operator):
     operator.type(f"{PLAY}update.yml")
     run = operator.type(f"{PLAY}rollback.yml")
     assert operator.on(new) == ["lambda-3"] and f"from {new[:7]} to {old[:7]}" in "\n".join(run.plan_lines)
-    assert operator.follow(run).report["next"]["why"] == "nothing" and operator.on(old) == list(operator.nodes)
+    assert operator.follow(run).report["next"]["command"] is None and operator.on(old) == list(operator.nodes)
 
 
 @pytest.mark.parametrize("is_expected", [True, False], ids=["job in the plan", "job begins later"])
@@ -97,7 +97,8 @@ def test_a_rollback_is_not_done_while_a_node_with_the_change_is_in_maintenance(o
 def test_a_change_of_leader_that_did_not_happen_leaves_no_file_with_the_new_name(cancel_in):
     with simulation.at_work(leader="nebius-2") as operator:
         operator.cluster.mac_gossips = True
-        operator.type(f"{PLAY}setup.yml")
+        # Under the keeper, the training would not be in the way.
+        operator.type(f"{PLAY}protect.yml")
         operator.start_training("hetzner-0")
         run = operator.type(f"{PLAY}stabilize.yml -e p2p_leader=hetzner-0", cancel_in)
         operator.cluster.sleep(600)

@@ -42,10 +42,10 @@ def status(run):
     return run.report["result"]["status"]
 
 
-def retire(operator, name):
+def retire(operator, name, result="done"):
     operator.cluster.machines[name].power_off()
     operator.cluster.sleep(600)
-    assert status(operator.type(f"{PLAY}stabilize.yml -e p2p_gone={name}")) == "done", operator.transcript()
+    assert status(operator.type(f"{PLAY}stabilize.yml -e p2p_gone={name}")) == result, operator.transcript()
 
 
 # --- one node can't stop the undo ---
@@ -139,7 +139,8 @@ def test_the_undo_after_a_long_wait_keeps_the_change_that_has_ended_it(operator,
     def sleep_and_retire(seconds):
         if due and cluster.now > due[0]:
             due.clear()
-            retire(operator, "hetzner-4")
+            # The node that trains still dials it.
+            retire(operator, "hetzner-4", "unfinished")
         sleep(seconds)
 
     monkeypatch.setattr(cluster, "sleep", sleep_and_retire)
@@ -222,7 +223,8 @@ def test_the_set_up_protects_a_node_again_whose_removal_was_interrupted(operator
 
 def test_a_failover_to_a_node_that_trains_says_how_to_get_past_the_training():
     with simulation.at_work(workers=1) as operator:
-        operator.type(f"{PLAY}setup.yml")
+        # Under the keeper, the training would not be in the way.
+        operator.type(f"{PLAY}protect.yml")
         operator.start_training("vultr-1")
         operator.cluster.mac_is_up = False
         operator.cluster.sleep(300)

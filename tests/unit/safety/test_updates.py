@@ -111,7 +111,7 @@ def test_at_its_limit_a_wait_offers_a_restart_with_its_cost(operator):
         run.report["next"]["command"] == f"{UPDATE} -l {busy} -e orchestrator_revision={commit[:7]} -e p2p_busy=restart"
     )
     assert "their models stay on these nodes" in run.report["next"]["why"] and training.is_open
-    assert operator.follow(run).report["next"]["why"] == "nothing" and operator.on(commit) == list(operator.nodes)
+    assert operator.follow(run).report["next"]["command"] is None and operator.on(commit) == list(operator.nodes)
 
 
 def test_a_wait_does_not_go_on_after_a_failure(operator):
