@@ -20,7 +20,7 @@ from ..plugin_utils._node_files import _checkout_update, _source_release
 from ..plugin_utils._node_files._source_tree import PackedRelease
 from ..plugin_utils._node_files._types import NodeSettings
 from ..plugin_utils._observation import _rare_heartbeats
-from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen
+from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
 from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
 from ..plugin_utils._run.evaluate import (
@@ -32,6 +32,7 @@ from ..plugin_utils._run.evaluate import (
     _run_plan,
     _unfinished_rollback,
     _uninstall_text,
+    _update_check,
     _waves,
 )
 from ..plugin_utils._run.evaluate._survey import EvaluationInputs, survey
@@ -155,9 +156,10 @@ class _Check:
     def repair(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a repair."""
         self._refuse_after_other_change()
-        run_plan, lines = self._with_plan(self._evaluate(self._common_inputs()))
+        run_plan, lines = self._with_plan(_update_check.concluded(self._evaluate(self._common_inputs())))
+        notes = run_plan["update"]["lines"] if "update" in run_plan and run_plan["act"] else []
         healers = [f"disable  {edit.description}" for edit in _mac_healers.edits(self.state, run_plan)]
-        return run_plan, lines + _mac_lines(run_plan) + healers
+        return run_plan, lines + _mac_lines(run_plan) + healers + notes
 
     def _refuse_after_other_change(self) -> None:
         """Raise RunError if this run continues an update, and a node has lost its commit since."""
@@ -190,6 +192,7 @@ class _Check:
         past_runs = _report_files.runs_with_changes(directory, run_id, requested_run)
         hosts_path, is_uninstall = os.path.realpath(self.source), self.state.request.task == "uninstall"
         past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
+        past_runs = _rollback.with_repairs_apart(past_runs)
         previews = {name: node.rollback_preview for name, node in self.state.nodes.items()}
         limited = bool(self.state.request.nodes)
         observations = _inputs.observations(self.observed)
@@ -218,7 +221,7 @@ class _Check:
         lines = _rollback_text.lines(run_plan, rollback, past_runs, watchdogs, observations)
         if is_uninstall and not run_plan.get("refusals"):
             lines = _uninstall_text.lines(run_plan, past_runs, observations) + lines[1:]
-        return run_plan, lines
+        return run_plan, lines + _mac_lines(run_plan)
 
     def result(self) -> RunPlan:
         """Return the evaluation of the cluster at the end of the run."""
@@ -262,6 +265,10 @@ class _Check:
             check_mode=action._task.check_mode,
             planned=[name for wave in saved_plan["waves"] for name in wave["nodes"]] if saved_plan else (),
             outside_files=_voter_hosts_files.reported_files([*state.outside_voters(), *state.outside_hosts_files()]),
+            # A rollback's own result has to show a worker that it leaves without work.
+            update_age=_unfinished_runs.age_of_running(
+                _report_files.directory_of(setup["settings"]), () if state.rolls_back else ("update", "rollback")
+            ),
             local_logs=_local_logs.read(os.path.expanduser("~")),
         )
 

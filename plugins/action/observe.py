@@ -9,9 +9,12 @@ import typing as t
 from ansible.errors import AnsibleError
 
 from ..module_utils._generation.restored_state import Retained
-from ..plugin_utils._base import _failure_causes
+from ..module_utils._observation.schema import Observation
+from ..plugin_utils._base import _failure_causes, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files import _direct_call, _node_code, _paths
+from ..plugin_utils._base._task_results import UpdatePreview
+from ..plugin_utils._node_files import _direct_call, _node_code, _paths, _role_options
+from ..plugin_utils._node_files._types import CheckoutArguments
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.execute import _modules
 from ..plugin_utils._run.execute._node_action import module_caller
@@ -58,14 +61,54 @@ class ActionModule(node_info.ActionModule):
             result["ansible_facts"] = {"discovered_interpreter_python": self.other_python}
         elif "observation" in result and not _direct_call.has_configured_python(task_vars):
             result["ansible_facts"] = {_direct_call.SYSTEM_PYTHON_FACT: True}
-        if "observation" in result and state.rolls_back and self._task.args.get("first"):
+        if "observation" in result and self._task.args.get("first"):
             facts = {**task_vars.get("ansible_facts", {}), **result.get("ansible_facts", {})}
-            result["rollback_preview"] = self._preview_rollback(state, {**task_vars, "ansible_facts": facts})
+            task_vars = {**task_vars, "ansible_facts": facts}
+            if state.rolls_back:
+                result["rollback_preview"] = self._preview_rollback(state, task_vars)
+            elif not state.only_restarts_macs and (preview := self._preview_update(result["observation"], task_vars)):
+                result["update_preview"] = preview
         return result
+
+    def _preview_update(self, observation: Observation, task_vars: Variables) -> UpdatePreview | None:
+        """Download the commit of an update to a temporary folder, and check that the node can run it."""
+        software, offered = observation["orchestrator"], observation["offered"]
+        if not (offered and offered["revision"] and software["version"]) or offered["revision"] == software["revision"]:
+            return None
+        defaults = _role_options.defaults("orchestrator")
+        try:
+            python, requirements = (
+                self._templar.template(task_vars.get(name, defaults.get(name)))
+                for name in ("orchestrator_python", "orchestrator_requirements_files")
+            )
+        except AnsibleError:
+            # They depend on the plan, so only the preparation can check the node.
+            return None
+        arguments: CheckoutArguments = {
+            "path": str(software["path"]),
+            "revision": offered["revision"],
+            "reference": offered["reference"],
+            "branch": None,
+            "id_length": None,
+            "interpreter": python or software["interpreter"] or str(observation["python"]["executable"]),
+            "requirements": requirements,
+            "import_folders": software["imports"]["folders"],
+            "user_base": software["imports"]["user_base"],
+        }
+        call = _modules.orchestrator_checkout(arguments)
+        found: t.Mapping[str, t.Any] = module_caller(self, task_vars)(call.module, call.arguments, True)
+        error = f"it lacks packages: {found['unmet']}" if "unmet" in found else found.get("msg")
+        return {
+            "revision": offered["revision"],
+            "has_access_policy": bool(found["has_access_policy"]) if "has_access_policy" in found else None,
+            "error": _text.one_line(str(error)) if found.get("failed") else "",
+            "install": _text.one_line(str(found.get("install", ""))),
+        }
 
     def _preview_rollback(self, state: RunState, task_vars: Variables) -> ActionResult:
         """Return the generation to which the node would return. If this fails, the node is skipped and reported."""
         retained: list[Retained] = ["code", "hosts_file"] if state.request.task == "uninstall" else []
+        retained += ["repairs"] if state.request.keeps_repairs else []
         call = _modules.node_config({"state": "rolled_back", "run": state.request.undone_run, "retain": retained})
         preview = module_caller(self, task_vars)(call.module, call.arguments, True)
         return {key: value for key, value in preview.items() if key not in ("changed", "diff")}

@@ -240,12 +240,17 @@ options:
         type: float
         version_added: 1.7.0
   retain:
-    description: What a rollback leaves as it is now. V(code) is the git checkout.
+    description: What a rollback leaves as it is now. V(code) is the git checkout. V(repairs) are the files that an
+      update has written along with its code.
     type: list
     elements: str
-    choices: [code, hosts_file]
+    choices: [code, hosts_file, repairs]
     default: []
     version_added: 1.7.0
+  branch:
+    description: The branch on which a rollback leaves a checkout that it moves, instead of its earlier one.
+    type: str
+    version_added: 3.0.0
   untested:
     description:
       - Keeps the files of O(state=present) from taking effect before somebody watches a start with them, as
@@ -450,6 +455,7 @@ ARGUMENTS = {
     "run": {"type": "str"},
     "hosts_file": {"type": "dict", "options": HOSTS_FILE_OPTIONS},
     "retain": RETAIN_OPTION,
+    "branch": {"type": "str"},
     "untested": {
         "type": "dict",
         "options": {name: {"type": "bool", "default": False} for name in ("stage", "manual_restart")},

@@ -47,6 +47,15 @@ options:
     description:
       - The branch or tag to fetch, such as C(refs/heads/main). Without it, all branches and tags are fetched.
     type: str
+  branch:
+    description:
+      - The local branch that will be moved to the revision. The task fails if that has unpushed commits.
+    type: str
+    version_added: 3.0.0
+  id_length:
+    description: The value for C(core.abbrev), which decides the length of the commit ID in the orchestrator's version.
+    type: int
+    version_added: 3.0.0
   interpreter:
     description: The interpreter that runs the orchestrator.
     type: path
@@ -98,6 +107,21 @@ done_kinds:
   type: list
   elements: dict
   version_added: 1.7.0
+has_access_policy:
+  description: Whether the revision is today's RingRift, which requires a token and listens only on Tailscale.
+  returned: if the revision was downloaded
+  type: bool
+  version_added: 3.0.0
+unmet:
+  description: The requirements that the interpreter does not meet.
+  returned: if packages are missing
+  type: str
+  version_added: 3.0.0
+install:
+  description: The command for root that installs them. It leaves an installed PyTorch as it is.
+  returned: if packages are missing
+  type: str
+  version_added: 3.0.0
 """
 
 from ansible.module_utils.basic import AnsibleModule
@@ -107,6 +131,8 @@ ARGUMENTS = {
     "path": {"type": "path", "required": True},
     "revision": {"type": "str", "required": True},
     "reference": {"type": "str"},
+    "branch": {"type": "str"},
+    "id_length": {"type": "int"},
     "interpreter": {"type": "path", "required": True},
     "requirements": {"type": "list", "elements": "str", "default": []},
     "import_folders": {"type": "list", "elements": "path", "default": []},

@@ -359,9 +359,13 @@ options:
           that runs is started again even if nothing else starts one.
         type: list
         elements: str
-        choices: [code, hosts_file]
+        choices: [code, hosts_file, repairs]
         default: []
         version_added: 1.7.0
+      branch:
+        description: The branch on which a rollback leaves a checkout that it moves, instead of its earlier one.
+        type: str
+        version_added: 3.0.0
   on_failure:
     description:
       - What to do if the orchestrator does not start or does not rejoin the cluster. The task fails in any case.

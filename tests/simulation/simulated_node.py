@@ -417,7 +417,7 @@ class Store(Part):
             return self._step(self.node.generations, False)
         return self._step([*(item for item in self.node.generations if item[1]), [generation, False]], False)
 
-    def rolled_back(self, generation=None, check=False, run=None, hosts_file=None, retain=()):
+    def rolled_back(self, generation=None, check=False, run=None, hosts_file=None, retain=(), branch=None):
         generations = self.node.generations
         applies = generations and generation in (None, self.node.generation)
         return self._step(generations[:-1] if applies else generations, check, generations)

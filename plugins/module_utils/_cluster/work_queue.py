@@ -13,24 +13,30 @@ import typing as t
 from .._node import secrets
 from .._node.model_files import COPY_PREFIX
 from .._ringrift.layout import CANDIDATE_PREFIX
+from .._ringrift.log import LOST_CLAIM
 from . import api, http, parallel
-from .view import Json, as_mapping, epoch_seconds
+from .view import Json, as_mapping, as_number, epoch_seconds
 
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
 MAX_ITEMS = 200
 # By default, the leader rejects new work once this many items wait.
 MAX_WAITING = 1000
-MAX_TYPES, MAX_TARGETS, MAX_MODELS = 20, 20, 500
+MAX_TYPES, MAX_TARGETS, MAX_MODELS, MAX_ATTEMPTS = 20, 20, 500, 100
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
 ABANDONED_SECONDS = 12 * 3600.0
 # The leader fetches a model as soon as its training is complete, and gives up after 180 s.
 FETCH_SECONDS = 200.0
 _Status = t.Literal["pending", "claimed", "running", "completed", "failed", "timeout"]
+_OPEN: tuple[_Status, ...] = ("pending", "claimed", "running")
 
 
 class Result(t.TypedDict):
-    """An item that has completed, finally failed, or timed out. The time is that of the leader's clock."""
+    """An item that has completed, failed or timed out. The time is that of the leader's clock."""
 
+    item: str
+    # This many of its attempts have failed. One that is tried again names neither their node nor their end.
+    failures: int
+    is_retried: bool
     # These are empty if the item does not name them.
     node: str
     board: str
@@ -150,7 +156,8 @@ def _summary(items: t.Sequence[Json], now: float) -> WorkType:
 
     created, waiting = newest_first("created_at"), newest_first("created_at", "pending")
     completed, failed = newest_first("completed_at", "completed"), newest_first("completed_at", "failed", "timeout")
-    results = [_result(item) for _age, item in (*completed, *failed)]
+    retried = [item for item in items if item["status"] in _OPEN and _failures(item)]
+    results = [_result(item, now) for item in (*(item for _age, item in (*completed, *failed)), *retried[:MAX_ITEMS])]
     failed = [(age, item) for age, item in failed if not completed or age < completed[0][0]]
     targets = collections.Counter(filter(None, (_target(item, now) for _age, item in waiting)))
     errors = (str(item["error"]) for _age, item in failed if item.get("error"))
@@ -167,15 +174,27 @@ def _summary(items: t.Sequence[Json], now: float) -> WorkType:
     }
 
 
-def _result(item: Json) -> Result:
+def _failures(item: Json) -> int:
+    """Return how many attempts have failed. An item keeps the last error while it is tried again."""
+    attempts, error = int(min(as_number(item.get("attempts")) or 0, MAX_ATTEMPTS)), str(item.get("error") or "")
+    if item["status"] not in _OPEN:
+        return 0 if item["status"] == "completed" else max(1, attempts)
+    return max(0, attempts - (item["status"] != "pending")) if error and not LOST_CLAIM.match(error) else 0
+
+
+def _result(item: Json, now: float) -> Result:
+    is_retried = item["status"] in _OPEN
     config = as_mapping(item.get("config"))
     board = config.get("config_key")
     if not board and config.get("board_type") and config.get("num_players"):
         board = f"{config['board_type']}_{config['num_players']}p"
     return {
-        "node": _node(item),
+        "item": str(item.get("work_id") or "")[:80],
+        "failures": _failures(item),
+        "is_retried": is_retried,
+        "node": "" if is_retried else _node(item),
         "board": str(board or "")[:40],
-        "ended_at": epoch_seconds(item.get("completed_at")) or 0.0,
+        "ended_at": epoch_seconds(item.get("claimed_at" if is_retried else "completed_at")) or now,
         "error": None if item["status"] == "completed" else secrets.mask_text(str(item.get("error") or ""))[:300],
         "has_timed_out": item["status"] == "timeout",
     }

@@ -237,6 +237,35 @@ def plan_rollback(
     return Transition(records[:count], states, records[count]["generation"]) if count else None
 
 
+def with_repairs_apart(history: History, run: str | None) -> History:
+    """Return a history in which the rollback of an update only restores the code, and keeps its other files.
+
+    These become a record of their own, which is named as if it had been written just before `run`, the oldest run that
+    is undone. An update that has also changed settings stays in one piece, because either may be the fault.
+    """
+    records = applied(history)
+    count = 1 if run is None else _count_since(run, records)
+    if not (records and count):
+        return history
+    record = records[count - 1]
+    situation = record["situation"] or {}
+    code = {path for path, state in record["after"].items() if state["kind"] == "checkout"}
+    if not (record["proved"] and situation.get("changes") == ["code"] and set() < code < record["after"].keys()):
+        return history
+    repairs, update = record.copy(), record.copy()
+    for key in ("before", "after"):
+        repairs[key] = {path: state for path, state in record[key].items() if path not in code}
+        update[key] = {path: state for path, state in record[key].items() if path in code}
+    oldest, newest = runs_undone_by(record)
+    earlier = min(run or newest, newest)[:-1]
+    repairs.update({"run": earlier, "since": min(oldest, earlier), "situation": {**situation, "changes": []}})
+    # The repaired files have started the node, whatever its state was before them.
+    update.update({"since": newest, "situation": {**situation, "answered": True, "generation": record["generation"]}})
+    update.pop("replaces", None)
+    parts = ([repairs, update] if other is record else [other] for other in history["records"])
+    return {**history, "records": [item for part in parts for item in part]}
+
+
 def _was_just_withdrawn(history: History, record: GenerationRecord) -> bool:
     """Return whether a withdrawal has led to this record. An update has the name of the generation that it replaces."""
     last = history["records"][-1]

@@ -65,6 +65,13 @@ ABSENT: PathState = {"kind": "absent"}
 UNIT_FOLDERS = ("/etc/systemd/system/", "/usr/lib/systemd/system/", "/lib/systemd/system/", "/run/systemd/system/")
 
 
+def on_branch(state: PathState, branch: str | None) -> PathState:
+    """Return the state of a checkout on this branch, if one is given. `HEAD` stands for no branch, as in git."""
+    return (
+        {**state, "branch": None if branch == "HEAD" else branch} if branch and state["kind"] == "checkout" else state
+    )
+
+
 def are_equal(path: str, first: PathState, second: PathState) -> bool:
     """Return whether two states of `path` are equal. Two links are equal if they point to the same absolute path.
 
@@ -74,7 +81,9 @@ def are_equal(path: str, first: PathState, second: PathState) -> bool:
         return False
     if first["kind"] == "link":
         return link_target(path, first) == link_target(path, second)
-    return all(first.get(key) == second.get(key) for key in ("sha256", "mode", "uid", "gid", "what", "revision"))
+    return all(
+        first.get(key) == second.get(key) for key in ("sha256", "mode", "uid", "gid", "what", "revision", "branch")
+    )
 
 
 def link_target(path: str, state: PathState) -> str:

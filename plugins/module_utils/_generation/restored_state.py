@@ -34,8 +34,8 @@ HOSTS_FILE_OPTIONS = {
     "modified": {"type": "float"},
 }
 # What a rollback can leave as it is now.
-Retained = t.Literal["code", "hosts_file"]
-RETAIN_OPTION = {"type": "list", "elements": "str", "choices": ["code", "hosts_file"], "default": []}
+Retained = t.Literal["code", "hosts_file", "repairs"]
+RETAIN_OPTION = {"type": "list", "elements": "str", "choices": ["code", "hosts_file", "repairs"], "default": []}
 
 
 class _HostsFileDate(t.TypedDict, total=False):
@@ -63,8 +63,9 @@ class RestoredSettings(t.TypedDict):
     # This is true if one of the node's own files gets a line back that sets the coordinator variable.
     sets_coordinator: bool
     coordinator_files: list[str]
-    # This is the commit to which the checkout is moved, or None if it stays.
+    # This is the commit to which the checkout is moved, or None if it stays, and its branch then.
     revision: str | None
+    branch: str | None
 
 
 def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
@@ -73,10 +74,12 @@ def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
     hosts_text = next((text for path, text in texts.items() if path.endswith(HOSTS_FILE_SUFFIX)), None)
     settings = texts[SETTINGS] if SETTINGS in texts else files.Files().text(SETTINGS)
     variables = as_environment(parse_environment_file(settings or ""))
+    checkout = next((state for state in restored.values() if state["kind"] == "checkout"), None)
     coordinator_files = sorted(path for path, text in texts.items() if _sets_coordinator(path, text))
     return {
         "hosts_file": hosts_text is not None,
-        "revision": next((state["revision"] for state in restored.values() if state["kind"] == "checkout"), None),
+        "revision": checkout["revision"] if checkout else None,
+        "branch": checkout["branch"] if checkout else None,
         "preferred_leader": hosts_digest.preferred_leader(hosts_text or ""),
         "variables": None
         if settings is None

@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import os
 import time
 import typing as t
@@ -125,10 +126,12 @@ class Store:
         run: str | None = None,
         hosts_file: HostsFileRequest | None = None,
         retain: t.Collection[restored_state.Retained] = (),
+        branch: str | None = None,
     ) -> GenerationResult:
         """Roll back to the last proved generation before the current one or before `run`, or to the original files.
 
-        The node gets `hosts_file` in the same transaction, and keeps what `retain` lists.
+        The node gets `hosts_file` in the same transaction, and keeps what `retain` lists. A checkout that moves
+        ends on `branch`, if that is given.
         """
 
         def plan(old_history: History) -> Transition | None:
@@ -138,9 +141,10 @@ class Store:
             states = restored_state.without(step.states, retain)
             if "hosts_file" in retain:
                 states = restored_state.without_deleted_coordinator(states, self.storage)
-            return step._replace(states=states)
+            return step._replace(states={path: path_states.on_branch(state, branch) for path, state in states.items()})
 
-        return self._apply_transition(check, plan, hosts_file=hosts_file)
+        prepare = functools.partial(history.with_repairs_apart, run=run) if "repairs" in retain else None
+        return self._apply_transition(check, plan, hosts_file=hosts_file, prepare=prepare)
 
     def withdrawn(self, generation: str | None = None, check: bool = False) -> GenerationResult:
         """Roll back like `rolled_back`, but only if the current generation is not proved."""
@@ -197,10 +201,12 @@ class Store:
         plan: t.Callable[[History], Transition | None],
         status: history.RecordStatus = "rolled_back",
         hosts_file: HostsFileRequest | None = None,
+        prepare: t.Callable[[History], History] | None = None,
     ) -> GenerationResult:
         """Carry out the transition that `plan` returns for the current history. Its records get this `status`."""
         forward = status == "applied"
-        with self.storage.opened(check) as old_history:
+        with self.storage.opened(check) as stored:
+            old_history = prepare(stored) if prepare else stored
             transition = plan(old_history)
             if transition is None:
                 return _with_reverted_run(self._unchanged(old_history), old_history)
@@ -216,7 +222,7 @@ class Store:
                     new_history = history.after_reapply(old_history, transition, changed)
                 else:
                     new_history = history.after_rollback(old_history, transition, before, self.clock(), status)
-                self.storage.change(changed, {path: after[path] for path in changed}, old_history, new_history)
+                self.storage.change(changed, {path: after[path] for path in changed}, stored, new_history)
             current_record = history.current(old_history)
             previous = current_record["generation"] if current_record else None
             if forward:
@@ -338,8 +344,8 @@ class Store:
         revision, link, command_of = entry.get("revision"), entry.get("link"), entry.get("command_of")
         if revision is not None:
             # A checkout that only gets its files restored stays on its branch.
-            branch = entry.get("branch") or (before["branch"] if before["revision"] == revision else None)
-            return {"kind": "checkout", "revision": revision, "branch": branch}
+            own = before["branch"] if before["revision"] == revision else None
+            return path_states.on_branch({"kind": "checkout", "revision": revision, "branch": own}, entry.get("branch"))
         if link is not None:
             state: PathState = {"kind": "link", "target": link}
             target = path_states.link_target(path, state)

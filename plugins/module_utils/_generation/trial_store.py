@@ -201,8 +201,9 @@ class TrialStore(Store):
         plan: t.Callable[[History], history.Transition | None],
         status: history.RecordStatus = "rolled_back",
         hosts_file: HostsFileRequest | None = None,
+        prepare: t.Callable[[History], History] | None = None,
     ) -> GenerationResult:
-        result = super()._apply_transition(check, plan, status, hosts_file)
+        result = super()._apply_transition(check, plan, status, hosts_file, prepare)
         with self.storage.opened(check):
             # That run has left no files here, so a rollback of the last run must not undo the one before it.
             staging_run = self._stage.last_run()

@@ -39,4 +39,6 @@ def _in_folder(node: ObservedNode, folder: str) -> list[ModelFile]:
             # Until its first save, a training leaves the file of the previous one as it is.
             is_finished = modified is not None and modified < started.get(name, float("inf"))
             models.append({"path": f"{folder}/{name}", "modified": modified, "is_finished": is_finished})
-    return models[:MAX_MODELS]
+    # Today's RingRift keeps the model of every attempt. One that is yet to be saved is the newest.
+    newest = sorted(models, key=lambda model: model["modified"] or float("inf"))[-MAX_MODELS:]
+    return sorted(newest, key=lambda model: model["path"])

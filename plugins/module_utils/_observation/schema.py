@@ -320,9 +320,13 @@ class Software(t.TypedDict):
     kind: OrchestratorKind | None
     # This tells the two supported versions of RingRift apart (see `_ringrift/layout.py`).
     has_access_policy: bool
+    # This entry in RingRift's own list of roles applies to the node, whatever the hosts file says.
+    role_override: str | None
     release: str | None
     revision: str | None
     revision_time: float | None
+    # A start from the checkout gets this version text from git, such as `main@0123abc`. `HEAD` stands for no branch.
+    version: str | None
     origin: Origin | None
     empty_machine: EmptyMachine | None
     # If a run has installed it: the interpreter from which its virtual environment was created.

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import re
+import socket
 import sys
 import time
 import typing as t
@@ -19,6 +20,7 @@ from .._node.records import empty_record
 from .._node.users import user_name
 from .._release import installed as releases
 from .._release.layout import ReleaseError
+from .._ringrift import node_roles
 from .._ringrift.launch import (
     CONSENSUS_VARIABLE,
     MEMBERSHIP_VARIABLE,
@@ -27,7 +29,7 @@ from .._ringrift.launch import (
     SWIM_VARIABLE,
     UPDATE_VARIABLE,
 )
-from .._ringrift.layout import ACCESS_POLICY, HOSTS_FILE, MODE_FILES
+from .._ringrift.layout import ACCESS_POLICY, HOSTS_FILE, MODE_FILES, ROLES_FILE
 from .._starts import invocation, managed_options, venv_activation
 from .._starts.environment_files import as_environment, is_true, parse_environment_file
 from .._starts.shell_parser import join_path
@@ -109,6 +111,8 @@ def orchestrator(node: ObservedNode) -> Software:
         result["empty_machine"] = empty_machine.probe(node)
     if kind == "field" and node.path and node.folder:
         result["has_access_policy"] = has_access_policy(node)
+        roles = node.files.text(f"{node.folder}/{ROLES_FILE}") if result["has_access_policy"] else None
+        result["role_override"] = node_roles.matching_entry(roles or "", (node.node_id, socket.gethostname()))
         _add_revision(result, node, node.folder)
         result["modes"] = modes(node, node.folder)
         result["broken_venv"] = _broken_venv(node)
@@ -140,6 +144,7 @@ def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
         if work_tree(node.files, folder):
             checkout = Checkout(folder, node.files)
             result["revision"], result["revision_time"] = checkout.commit()
+            result["version"] = checkout.version_text()
             result["origin"] = empty_machine.origin(checkout)
             if node.main and node.main.get("started_at"):
                 # The start time may be up to a second too early.

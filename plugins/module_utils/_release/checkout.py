@@ -19,6 +19,7 @@ import typing as t
 
 from .._node.privileges import acting_as
 from .._node.users import user_name
+from .._ringrift.layout import ACCESS_POLICY
 from . import differences, installed, switch
 from .layout import ReleaseError
 from .repository import Repository, work_tree
@@ -58,6 +59,24 @@ class ResolvedRevision(t.TypedDict):
 
 class Checkout(Repository):
     """The git checkout from which an orchestrator runs."""
+
+    # Whether the commit that `fetch` has downloaded is today's RingRift. It is also set if `fetch` then refuses.
+    fetched_access_policy: bool | None = None
+
+    def version_text(self) -> str:
+        """Return the version that RingRift's orchestrator would report after a start."""
+        options = ("--abbrev-ref", "--short")
+        return "@".join(self.git("rev-parse", option, "HEAD", timeout=SHORT_GIT_TIMEOUT) for option in options)
+
+    def set_id_length(self, digits: int, check_mode: bool) -> bool:
+        """Make git abbreviate IDs to this length, whatever the clone's size. Return whether that is a change."""
+        if self.git("config", "--local", "--default=", "core.abbrev") == str(digits):
+            return False
+        access = self.check_access()
+        if not check_mode:
+            self.gain_access(access)
+            self.git("config", "core.abbrev", str(digits))
+        return True
 
     def position(self) -> HeadPosition:
         """Return the checked-out commit and branch."""
@@ -140,14 +159,13 @@ class Checkout(Repository):
         requirements: t.Sequence[str],
         check_mode: bool,
         paths: installed.ImportPaths = installed.NO_IMPORT_PATHS,
+        branch: str | None = None,
     ) -> str:
         """Download a revision and check the packages that it adds or changes. Return a description of the planned move.
 
-        The work tree does not change. In check mode, the repository does not change either.
+        The work tree does not change. In check mode, the repository does not change either. `branch` is the one that
+        the checkout will be on, if that is not the `reference`.
         """
-        # Imported here, because it is slow to import and only updates need it.
-        from .requirements import Interpreter, check_update
-
         edited_files = self.differing_files().edited
         if edited_files:
             raise switch.edits_error(self, edited_files)
@@ -157,7 +175,8 @@ class Checkout(Repository):
                 self.gain_access(access)
             objects = stack.enter_context(self._scratch_repository()) if check_mode else {}
             self._fetch_objects(revision, reference, objects)
-            steps = switch.plan(self, revision, reference, objects)
+            policy = os.path.relpath(f"{self.path}/{ACCESS_POLICY}", self.tree)
+            self.fetched_access_policy = bool(self.git("ls-tree", revision, "--", policy, environment=objects))
             # This check must follow the fetch, which brings the remote's branches up to date.
             published = ("--remotes", "--tags", revision)
             unpushed = int(self.git("rev-list", "--count", "HEAD", "--not", *published, environment=objects))
@@ -166,8 +185,8 @@ class Checkout(Repository):
                     f"{self.tree} has {unpushed} commits that its remote doesn't have, or lost in a force-push. Push "
                     "them, or discard them with git fetch && git reset --hard @{upstream}, then repeat the run"
                 )
-            current, new = (self._read_requirements(requirements, commit, objects) for commit in ("HEAD", revision))
-            check_update(self.path, Interpreter(interpreter, paths), current, new, revision[:12])
+            steps = switch.plan(self, revision, f"{BRANCH_PREFIX}{branch}" if branch else reference, objects)
+            self.check_packages(revision, interpreter, requirements, paths, objects)
             counts = self.git("rev-list", "--left-right", "--count", f"HEAD...{revision}", environment=objects).split()
             # A shallow clone may lack the commits in between.
             counts = [] if "0" not in counts and self._is_shallow() else counts
@@ -181,6 +200,21 @@ class Checkout(Repository):
         if access.folders or steps.access.folders:
             parts.append(f"giving the folders that root has created to {user_name(self.actor.uid)}")
         return ", ".join(filter(None, parts))
+
+    def check_packages(
+        self,
+        revision: str,
+        interpreter: str,
+        requirements: t.Sequence[str],
+        paths: installed.ImportPaths,
+        objects: t.Mapping[str, str],
+    ) -> None:
+        """Raise MissingPackages if the interpreter lacks what a downloaded revision adds or changes."""
+        # Imported here, because it is slow to import and only updates need it.
+        from .requirements import Interpreter, check_update
+
+        current, new = (self._read_requirements(requirements, commit, objects) for commit in ("HEAD", revision))
+        check_update(self.path, Interpreter(interpreter, paths), current, new, revision[:12])
 
     def _is_shallow(self) -> bool:
         return self.git("rev-parse", "--is-shallow-repository") == "true"

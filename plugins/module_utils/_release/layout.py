@@ -44,3 +44,11 @@ def releases_to_remove(
     """Select the releases to remove: all but the newest `keep` and those `in_use`. `releases` has names and times."""
     newest = [name for name, _modified in sorted(releases, key=lambda release: (-release[1], release[0]))]
     return sorted(name for name in newest[max(1, keep) :] if name not in in_use)
+
+
+class MissingPackages(ReleaseError):
+    """New code needs packages that the interpreter lacks. `command` installs the `unmet` ones."""
+
+    def __init__(self, message: str, unmet: str, command: str) -> None:
+        super().__init__(message)
+        self.unmet, self.command = unmet, command

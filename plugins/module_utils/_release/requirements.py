@@ -24,11 +24,15 @@ from .._node import command, machine
 from .._node.files import Files
 from .._starts.shell_parser import ReadFile
 from . import installed, pip_command, pytorch, requirements_program
-from .layout import ReleaseError
+from .layout import MissingPackages, ReleaseError
 from .requirements_program import RequirementStatus
 
 # Reading the metadata of every package is slow on a machine that is training.
 CHECK_TIMEOUT = 120.0
+# No update replaces these: a training may be using them, and the machine's build may be the only one that works.
+_PYTORCH = ("torch", "torchvision", "torchaudio")
+# Earlier releases of PyTorch can't use NumPy 2.
+_FIRST_TORCH_WITH_NUMPY_2 = (2, 3)
 _INCLUDE = re.compile(r"^(?:-r\s*|--requirement[\s=]\s*)(.+)$")
 # These pip options choose where packages come from, so the command that installs them needs them too.
 _SOURCE_OPTION = re.compile(
@@ -138,6 +142,16 @@ def blocking_packages(current: t.Iterable[RequirementStatus], new: t.Iterable[Re
     return {status["package"] for status in new if status["applies"] and not status["met"]} - unmet_now
 
 
+def kept_packages(statuses: t.Iterable[RequirementStatus]) -> dict[str, str]:
+    """Return the version of each installed package that must stay, so that the node's PyTorch keeps working."""
+    versions = {status["package"]: status["installed_version"] or "" for status in statuses}
+    if not versions.get("torch"):
+        return {}
+    needs_old_numpy = pytorch.parse_version(versions["torch"]) < _FIRST_TORCH_WITH_NUMPY_2
+    keeps_numpy = needs_old_numpy and pytorch.parse_version(versions.get("numpy")) < (2,)
+    return {name: version for name, version in versions.items() if version and (name in _PYTORCH or keeps_numpy)}
+
+
 def check_update(
     path: str, interpreter: Interpreter, current: Requirements | None, new: Requirements, revision: str | None = None
 ) -> RequirementsReport:
@@ -154,20 +168,26 @@ def check_update(
         # The interpreter works, and unchanged lines block nothing. Only a release reports those that can't be checked.
         if revision and set(new.lines.values()) <= set(current_lines):
             return {"checked": new.files, "unread": new.unread}
-        statuses = _statuses(path, interpreter.executable, folders.search, [*current_lines, *new.lines.values()])
+        lines = [*_PYTORCH, "numpy", *current_lines, *new.lines.values()]
+        statuses = _statuses(path, interpreter.executable, folders.search, lines)
+        kept, statuses = kept_packages(filter(None, statuses[: len(_PYTORCH) + 1])), statuses[len(_PYTORCH) + 1 :]
         new_statuses = dict(zip(new.lines, statuses[len(current_lines) :]))
         blocking = blocking_packages(filter(None, statuses[: len(current_lines)]), filter(None, new_statuses.values()))
         # A package's other lines belong in the command too, or pip could choose a version that they exclude.
         needed = {
             location: status
             for location, status in new_statuses.items()
-            if status and status["applies"] and status["package"] in blocking
+            if status and status["applies"] and status["package"] in blocking - kept.keys()
         }
         if needed:
-            arguments = [*new.pip_options, *dict.fromkeys(status["argument"] for status in needed.values())]
-            install = _install_command(path, interpreter, folders, arguments)
+            # The new code's version of torchvision would not suit the PyTorch that stays.
+            wanted = (
+                item["name"] if kept and item["package"] in _PYTORCH else item["argument"] for item in needed.values()
+            )
+            pins = [f"{name}=={version}" for name, version in kept.items()]
+            install = _install_command(path, interpreter, folders, [*new.pip_options, *dict.fromkeys(wanted), *pins])
             subject = f"{path} at revision {revision}" if revision else path
-            raise ReleaseError(_refusal(subject, interpreter.executable, needed, new, install))
+            raise _refusal(subject, interpreter.executable, needed, new, install)
     except TimeoutError as exc:
         raise ReleaseError(
             f"the requirements of {path} can't be checked: {exc}; try again when it is less busy"
@@ -215,15 +235,17 @@ def _install_command(
 
 def _refusal(
     subject: str, executable: str, needed: t.Mapping[str, RequirementStatus], new: Requirements, install: str
-) -> str:
-    """Return the message for new code that lacks packages. `needed` has their requirements by `file:line`."""
+) -> MissingPackages:
+    """Return the error for new code that lacks packages. `needed` has their requirements by `file:line`."""
     unmet = [
         f"{status['name']} is {status['installed_version'] or 'missing'} ({location}: {new.lines[location]})"
         for location, status in needed.items()
         if not status["met"]
     ]
-    return (
+    message = (
         f"{subject} can't run with {executable}: its requirements are not met: {', '.join(unmet)}. "
         f"The current code stays in use. Run `{install}` as root on the node, then repeat the run. "
+        "No undo restores packages. "
         "If the orchestrator does not need these packages, add `-e 'orchestrator_requirements_files=[]'` instead"
     )
+    return MissingPackages(message, ", ".join(unmet), install)

@@ -41,6 +41,8 @@ def plan(
         if os.path.lexists(lock):
             raise ReleaseError(f"{lock} exists. If no git command is running there, remove it, then repeat the run")
     commit = repository.git("rev-parse", "--verify", f"{revision}^{{commit}}", environment=environment)
+    if reference and reference.startswith(BRANCH_PREFIX):
+        _check_branch(repository, reference, commit, environment)
     changes = differences.changes_to(repository, [commit], environment)
     target, found = {change.name: change.other for change in changes}, differences.find(repository)
     access = repository.check_access([*target, *found.stale, *found.seeds_only])
@@ -60,6 +62,19 @@ def plan(
         )
     space.check(repository, commit, changes, environment)
     return SwitchPlan(found, access, ready, [name for name, version in target.items() if version == MISSING], changes)
+
+
+def _check_branch(repository: Repository, reference: str, commit: str, environment: t.Mapping[str, str] | None) -> None:
+    """Raise ReleaseError if moving a local branch to `commit` would take unpushed commits off it."""
+    tip = repository.git("for-each-ref", "--format=%(objectname)", reference, environment=environment)
+    # A commit that a run has checked out is not the operator's, even if the remote has lost it since.
+    published = (commit, "--remotes", "--tags", f"--glob={differences.TARGET_REFERENCE}*")
+    if tip and repository.git("rev-list", "--max-count=1", tip, "--not", *published, environment=environment):
+        branch = reference[len(BRANCH_PREFIX) :]
+        raise ReleaseError(
+            f"the branch {branch} in {repository.tree} has commits that its remote doesn't have. Push them, or keep "
+            f"them under another name with `git branch -m {branch} <name>`, then repeat the run"
+        )
 
 
 def edits_error(repository: Repository, names: t.Sequence[str]) -> ReleaseError:

@@ -10,6 +10,8 @@ import re
 # These are relative to the folder `ai-service`.
 SCRIPT = "scripts/p2p_orchestrator.py"
 HOSTS_FILE = "config/distributed_hosts.yaml"
+# Its entries under `nodes` override the roles in the hosts file.
+ROLES_FILE = "config/node_roles.yaml"
 STATE_FOLDER = "p2p_state"
 # Only today's RingRift has this file. It came with the required token, and with listening only on Tailscale.
 ACCESS_POLICY = "scripts/p2p/access_policy.py"
@@ -34,8 +36,12 @@ USUAL_FOLDERS = (
     "/workspace/ringrift",
     "/root/ringrift/ai-service",
 )
-# A training saves its model under this name, which is the only file that the leader fetches.
-CANDIDATE = re.compile(r"candidate_(?P<config>(?P<board>[a-z]+\d*)_(?P<players>\d)p)(_v[\w-]+)?\.pth", re.ASCII)
+# A training saves its model under this name, which is the only file that the leader fetches. Today's RingRift ends it
+# with the item and the attempt, and the earlier one has one name for each board and architecture.
+CANDIDATE = re.compile(
+    r"candidate_(?P<config>(?P<board>[a-z]+\d*)_(?P<players>\d)p)(_v[\w-]+|(_[\w.-]+)?_job[\w-]*-[0-9a-f]{8})?\.pth",
+    re.ASCII,
+)
 # A training also saves a copy at each better epoch, and the average of these.
 CHECKPOINT = re.compile(r"_(\d{8}_\d{6}|averaged)\.pth$")
 # It uploads the model of a training that has just ended, and only then reports to the leader.

@@ -47,6 +47,8 @@ CLAIM_REFUSED = re.compile(
     r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)"
 )
 CLAIM_DISABLED = re.compile(r"\[capacity\] (?P<node>\S+) rejected for (?P<type>training|selfplay): \w+_enabled=false")
+# The leader gives an item this error when it takes back a claim that has no result, as after a restart of the worker.
+LOST_CLAIM = re.compile(r"timeout$|reset_stale_claimed|Job timed out")
 CLAIM_FROM_UNKNOWN = re.compile(r"Rejected claim from unknown node: (?P<node>\S+)")
 
 # The leader logs this once, soon after its start.
@@ -58,6 +60,8 @@ TRAINING_IS_OFF = "RINGRIFT_TRAINING_AUTOSTART is off"
 UNACCEPTED_MESSAGE = "Leader present but no work dispatched in"
 LOOP_START = "Worker pull loop starting"
 CLAIM = re.compile(r"\[WorkerPull\] (?:Claimed work|Processing batch item) \S+: (\w+)")
+# Today's RingRift logs no claim for the items of a batch, which it executes one after the other.
+BATCH_CLAIM = "[WorkerPull] Batch claimed "
 TRAINING_START = "Executing training work"
 GAUNTLET_START = re.compile(r"Executing gauntlet work \S+: (.+) \(")
 # The gauntlet's own thread logs this, so it also appears after a round has timed out.

@@ -44,7 +44,7 @@ def _apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> GenerationRes
         ),
         "proved": lambda: _proved(store, generation, check_mode),
         "rolled_back": lambda: store.rolled_back(
-            generation, check_mode, parameters["run"], hosts_file, parameters["retain"]
+            generation, check_mode, parameters["run"], hosts_file, parameters["retain"], parameters["branch"]
         ),
         "withdrawn": lambda: store.withdrawn(generation, check_mode),
         "forward": lambda: store.forward(check_mode),

@@ -26,6 +26,8 @@ from .work_log import Claim, LoggedTraining
 LOOPS_TIMEOUT = 3.0
 # The upload of a model is given up after 600 s, and the report after 15 s.
 HANDOVER_SECONDS = 660.0
+# A worker without an item finishes a round within this many seconds.
+IDLE_ROUND_SECONDS = 30.0
 # The start of a process is only known to a second, and the log's times are rounded down to seconds.
 PRECISION = 1.0
 
@@ -63,7 +65,13 @@ def running(
     process, now = procfs.process(orchestrator, proc_root), time.time()
     if process is None:
         return OwnWork([])
-    lines, loops = work_log.read(orchestrator, proc_root), functools.lru_cache(maxsize=None)(read_loops)
+    loops = functools.lru_cache(maxsize=None)(read_loops)
+    try:
+        lines = work_log.read(orchestrator, proc_root)
+    except OSError:
+        # Without the log, any round that takes long may be that of an item.
+        is_busy = is_unreported(Claim(work_log.UNKNOWN_TYPE, now - IDLE_ROUND_SECONDS, now), loops(), now)
+        return OwnWork([Job(orchestrator, process.start_ticks, "other", is_internal=True)] if is_busy else None)
     claim, gauntlets, _trainings = work_log.parse(line for line in lines if line[0] >= process.started_at - PRECISION)
     unawaited = [job.pid for job in jobs if job.saves_candidate and not _may_await(job, claim, loops(), now)]
     found: list[tuple[JobKind, float | None]] = [("gauntlet", started_at) for _model, started_at in gauntlets]

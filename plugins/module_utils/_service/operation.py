@@ -33,6 +33,7 @@ class RestoreOptions(t.TypedDict):
     run: str | None
     hosts_file: HostsFileRequest | None
     retain: list[Retained]
+    branch: str | None
 
 
 class ServiceLocation(t.TypedDict):

@@ -64,6 +64,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
             "run": {"type": "str"},
             "hosts_file": {"type": "dict", "options": HOSTS_FILE_OPTIONS},
             "retain": RETAIN_OPTION,
+            "branch": {"type": "str"},
         },
     },
     "on_failure": {"type": "str", "choices": ["fail", "revert", "reapply"], "default": "fail"},

@@ -63,6 +63,7 @@ class RestartWithFallback:
                 run=options["run"],
                 hosts_file=options.get("hosts_file"),
                 retain=options.get("retain") or (),
+                branch=options.get("branch"),
             )
         self._restart = Restart(parameters, local, check_mode, step)
         self._node = self._restart.node

@@ -12,9 +12,10 @@ import stat
 import time
 import typing as t
 
-from .._node import procfs
+from .._node import command, procfs
 from .._ringrift.layout import OWN_LOG
 from .._ringrift.log import (
+    BATCH_CLAIM,
     CLAIM,
     GAUNTLET_ENDS,
     GAUNTLET_START,
@@ -32,6 +33,9 @@ MAX_AGE = 5 * 3600.0
 MAX_TRAININGS = 20
 # The orchestrator rotates its own log at 10 MB.
 MAX_LOG_BYTES, ROTATED_LOGS = 16 * 1024 * 1024, 5
+JOURNAL_TIMEOUT = 5.0
+# The type of a claim whose item is not known yet.
+UNKNOWN_TYPE = "unknown"
 _TIMESTAMP = re.compile(r"(\d{4})-(\d\d)-(\d\d)[ T](\d\d):(\d\d):(\d\d)")
 
 
@@ -74,13 +78,13 @@ def parse(lines: t.Iterable[tuple[float, str]]) -> LoggedWork:
         if LOOP_START in line:
             # `/admin/restart` starts the orchestrator again in the same process.
             claim, gauntlets = None, []
-        elif claimed := CLAIM.search(line):
-            claim = Claim(claimed[1], logged_at, logged_at)
-            if claim.work_type == "training":
+        elif work_type := _claimed_type(line, claim):
+            claim = Claim(work_type, logged_at, logged_at)
+            if work_type == "training":
                 trainings.append(
                     LoggedTraining(claimed_at=logged_at, abandoned_at=None, time_limit=None, has_failed=False)
                 )
-        elif started := GAUNTLET_START.search(line):
+        if started := GAUNTLET_START.search(line):
             current = (_model_name(started[1]), logged_at)
             gauntlets.append(current)
         elif summary := GAUNTLET_SUMMARY.search(line):
@@ -103,6 +107,16 @@ def parse(lines: t.Iterable[tuple[float, str]]) -> LoggedWork:
     return LoggedWork(claim, gauntlets, trainings[-MAX_TRAININGS:])
 
 
+def _claimed_type(line: str, current: Claim | None) -> str | None:
+    """Return the type of work if a line is the first one about an item."""
+    if claimed := CLAIM.search(line):
+        return claimed[1]
+    started = "training" if TRAINING_START in line else "gauntlet" if GAUNTLET_START.search(line) else None
+    if current and (current.work_type, current.stage) == (started, "preparing"):
+        return None
+    return UNKNOWN_TYPE if BATCH_CLAIM in line else started
+
+
 def _is_in_round(claim: Claim, timed_out_at: float, time_limit: float) -> bool:
     """Return whether a timeout has hit this claim. The failure of a preparation has no line that ends the claim."""
     return claim.stage == "running" or (
@@ -115,30 +129,59 @@ def _model_name(path: str) -> str:
 
 
 def read(pid: int, proc_root: str = "/proc") -> list[tuple[float, str]]:
-    """Return the recent lines about work in the orchestrator's own log and its rotated copies, oldest first."""
-    since = time.time() - MAX_AGE
-    lines: list[str] = []
-    for descriptor in _open_logs(pid, proc_root):
-        older = _marked_lines(descriptor, since)
-        if older is None:
-            break
-        lines = older + lines
-    with _time_zone(procfs.environment(pid, proc_root).get("TZ")):
-        timed = [(_time_of(line), line) for line in dict.fromkeys(lines)]
-    return [(logged_at, line) for logged_at, line in timed if logged_at >= since]
+    """Return the orchestrator's recent lines about work, oldest first. Raises TimeoutError.
 
-
-def _open_logs(pid: int, proc_root: str) -> t.Iterator[int]:
-    """Open the log and then its older parts, newest first, until one is missing. The caller closes them."""
-    flags = os.O_RDONLY | os.O_NONBLOCK
+    The earlier RingRift has them in its own log. Today's only prints them, which ends in a file or in the journal.
+    """
+    since, process = time.time() - MAX_AGE, procfs.process(pid, proc_root)
+    if process is None:
+        return []
+    targets: dict[int, str] = {}
     with contextlib.suppress(OSError):
-        for number in map(int, os.listdir(f"{proc_root}/{pid}/fd")):
-            log = procfs.descriptor_target(pid, number, proc_root) or ""
-            descriptor = procfs.reopen(pid, number, flags, proc_root) if OWN_LOG.fullmatch(log) else None
-            if descriptor is not None:
-                yield descriptor
-                yield from (os.open(f"{log}.{copy}", flags | os.O_NOFOLLOW) for copy in range(1, ROTATED_LOGS + 1))
-                return
+        numbers = map(int, os.listdir(f"{proc_root}/{pid}/fd"))
+        targets = {number: procfs.descriptor_target(pid, number, proc_root) or "" for number in numbers}
+
+    def timed(lines: t.Iterable[str]) -> list[tuple[float, str]]:
+        with _time_zone(procfs.environment(pid, proc_root).get("TZ")):
+            pairs = [(_time_of(line), line) for line in dict.fromkeys(lines)]
+        return [(logged_at, line) for logged_at, line in pairs if logged_at >= since]
+
+    own_logs = [number for number, target in targets.items() if OWN_LOG.fullmatch(target)]
+    own = timed(_file_lines(pid, own_logs[0], targets[own_logs[0]], since, proc_root) if own_logs else ())
+    if any(at >= process.started_at - 1 and (LOOP_START in line or CLAIM.search(line)) for at, line in own):
+        return own
+    printed: list[str] = []
+    for target, number in {targets.get(number, ""): number for number in (1, 2)}.items():
+        if target.startswith("/") and not target.startswith("/dev/"):
+            printed += _file_lines(pid, number, target, since, proc_root)
+    unit = procfs.unit_of(process.cgroup) or ""
+    if unit.endswith(".service") and any(targets.get(number, "").startswith("socket:") for number in (1, 2)):
+        printed += _journal_lines(unit)
+    return sorted(timed(printed), key=lambda pair: pair[0]) or own
+
+
+def _file_lines(pid: int, number: int, path: str, since: float, proc_root: str) -> list[str]:
+    """Return the marked lines of the file behind a descriptor and of its rotated copies, oldest first."""
+    flags, lines = os.O_RDONLY | os.O_NONBLOCK, list[str]()
+    with contextlib.suppress(OSError):
+        descriptor = procfs.reopen(pid, number, flags, proc_root)
+        for copy in range(1, ROTATED_LOGS + 2):
+            older = None if descriptor is None else _marked_lines(descriptor, since)
+            if older is None:
+                break
+            lines = older + lines
+            descriptor = os.open(f"{path}.{copy}", flags | os.O_NOFOLLOW) if copy <= ROTATED_LOGS else None
+    return lines
+
+
+def _journal_lines(unit: str) -> list[str]:
+    """Return a unit's marked lines in systemd's journal. Raises TimeoutError."""
+    filters = (f"--unit={unit}", f"--since=-{MAX_AGE:.0f}s", f"--grep={'|'.join(map(re.escape, WORK_MARKERS))}")
+    try:
+        output = command.run(["journalctl", *filters, "--output=cat", "--no-pager", "--quiet"], JOURNAL_TIMEOUT).output
+    except FileNotFoundError:
+        return []
+    return [line[:500] for line in output.splitlines()]
 
 
 def _marked_lines(descriptor: int, since: float) -> list[str] | None:

@@ -82,6 +82,11 @@ class Request(t.NamedTuple):
         return "0" if self.task == "uninstall" else self.run
 
     @property
+    def keeps_repairs(self) -> bool:
+        """Whether the rollback of an update only restores its code. That of all runs restores everything."""
+        return self.rolls_back and self.undone_run != "0"
+
+    @property
     def for_members(self) -> Request:
         """The request as it affects the members. A recovery has its own rules for the voters that are gone."""
         return self._replace(gone=()) if self.task == "recover" else self

@@ -53,6 +53,17 @@ class InstallResult(TaskResult, total=False):
     folder: str
 
 
+class UpdatePreview(t.TypedDict):
+    """What a node has found when it downloaded the commit of an update on trial."""
+
+    revision: str
+    # It is None if the download has failed.
+    has_access_policy: bool | None
+    # Why the node can't get the commit, and the command that installs the packages which it lacks. Both may be empty.
+    error: str
+    install: str
+
+
 class ObserveResult(TaskResult, total=False):
     """The result of `observe` and `node_info`. The observation is validated and complete."""
 
@@ -61,6 +72,7 @@ class ObserveResult(TaskResult, total=False):
     observation_timed_out: bool
     drops_connections: bool
     rollback_preview: ConfigResult
+    update_preview: UpdatePreview
 
 
 class HealthResult(TaskResult, total=False):

@@ -116,6 +116,7 @@ class Activity(t.TypedDict):
     abandonments: Abandonments | None
     trainings: t.Annotated[dict[str, Trainings], "for each node that may train"]
     results: t.Annotated[list[Tally], "the results of the last day's work, oldest first"]
+    retried: t.Annotated[dict[str, int], "for each item that is tried again, the failures that the results have"]
     failures: t.Annotated[dict[str, Failure], "by the outcome, and its node or stream of work"]
     queue_full: Period | None
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
@@ -141,6 +142,7 @@ def empty() -> Activity:
         "abandonments": None,
         "trainings": {},
         "results": [],
+        "retried": {},
         "failures": {},
         "queue_full": None,
         "job_states": {},
@@ -179,6 +181,7 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         "abandonments": first_check["abandonments"],
         "trainings": first_check["trainings"],
         "results": first_check["results"],
+        "retried": first_check["retried"],
         "failures": first_check["failures"],
         "disabled_work": first_check["disabled_work"],
         "leaders_list": first_check["leaders_list"],

@@ -49,6 +49,8 @@ class LocalLog(t.NamedTuple):
     self_updates: t.Sequence[str] = ()
     # The work switches that its next start sets, or None if no agent could be read.
     switches: t.Mapping[str, str] | None = None
+    # The version text of its next start. It is only read while no process is known to run.
+    next_version: str | None = None
 
 
 class LeaderLog(t.NamedTuple):

@@ -141,6 +141,7 @@ def required_work(
         generation = observation["running"]["generation"]
         same_files = target is None or not target["generation"] or generation == target["generation"]
         other_code = _config_drift.runs_other_revision(observation, target["revision"] if target else None)
+        other_code = other_code or bool(target and target.get("version") and observation["running"]["pid"])
         if node in configure and node not in deferred and (other_code or not same_files):
             restart.add(node)
         if node in restart and same_files and (other_code or Trait.NEEDS_RESTART.codes & set(codes[node])):

@@ -25,7 +25,20 @@ from .node import (
     _unreachable,
     _watchdogs,
 )
-from .work import _abandoned, _jobs, _leaders_list, _logs, _models, _outcomes, _queue, _switches, _trainings
+from .work import (
+    _abandoned,
+    _jobs,
+    _leaders_list,
+    _logs,
+    _models,
+    _outcomes,
+    _queue,
+    _roles,
+    _streams,
+    _switches,
+    _trainings,
+    _versions,
+)
 
 RULES: tuple[Rule, ...] = (
     # Can the node be checked and changed?
@@ -89,8 +102,11 @@ RULES: tuple[Rule, ...] = (
     _remote_healers.find,
     # Is work handed out, done and delivered?
     _switches.find,
+    _versions.find,
     _leaders_list.find,
+    _roles.find,
     _outcomes.find,
+    _streams.failed_items,
     _trainings.check_missing_gpu,
     _abandoned.find,
     _models.find,

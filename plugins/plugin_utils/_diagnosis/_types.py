@@ -72,6 +72,8 @@ class DiagnosisContext(t.NamedTuple):
     protected_by_restart: t.Container[str] = ()
     # What earlier checks have seen of the cluster's work.
     activity: Activity | None = None
+    # For how many seconds an update or a rollback has been running.
+    update_age: float | None = None
     # {node: its `orchestrator_autostart`}
     autostart: t.Mapping[str, bool | None] = {}
     # The logs of the orchestrators that run on the controller.

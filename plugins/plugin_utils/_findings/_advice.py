@@ -19,6 +19,7 @@ ObstacleName = t.Literal[
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
     "worker_as_leader", "standby_unknown", "mac_restart", "mac_returns", "mac_follows", "mac_sleeps", "mac_ahead",
+    "model_is_overwritten",
 ]  # fmt: skip
 
 
@@ -52,7 +53,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         fails_run=False,
     ),
     "model_is_gone": Obstacle(
-        "Another training has overwritten the model, so no run can copy it. If no restart explains the loss, check "
+        "The model was overwritten or deleted, so no run can copy it. If no restart explains the loss, check "
         "that <leader> can log in to the node over SSH with the `ssh_key` of its entry.",
         DIAGNOSE,
         fails_run=False,
@@ -143,6 +144,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
 
 # A hint is appended to a remedy.
 HINTS: dict[Hint, str] = {
+    "model_is_overwritten": "The node's next training of that board overwrites the original.",
     "only_if_gone": "Only if they are permanently gone:",
     "new_machine": f"If a machine is permanently gone, {NEW_MACHINE}",
     "without_new_machine": "Without a new machine:",
@@ -153,7 +155,7 @@ HINTS: dict[Hint, str] = {
     "worker_as_leader": "No voter can take over now. As leader, <standby> takes no training or self-play work.",
     "standby_unknown": "A check of all nodes proposes a node for that.",
     "mac_restart": "This restarts it there: `<restart>`",
-    "mac_ahead": "No run moves its checkout back. To do that, as after a rollback, first run `<switch>` on <leader>.",
+    "mac_ahead": "If it is ahead of the nodes, that command prints the step that has to come first.",
     "mac_returns": "After a failover, <leader> returns as a second leader. To start it, run this on <leader>:",
     "mac_follows": "To restart it, run this on <leader>:",
     "mac_sleeps": "Sleep has the same effect: `pmset -g log` lists it, and `sudo pmset -a sleep 0` turns idle sleep "

@@ -47,8 +47,8 @@ CAUSES: dict[Cause, Entry] = {
     "GPU_COORDINATOR": Entry(
         "medium",
         "The hosts file wrongly keeps a GPU node from training",
-        "`stabilize` corrects `role` and `training_enabled` in the hosts file. A node that still takes work may only "
-        "get the file later.",
+        "`stabilize` corrects its `role` in the hosts file, and enables training and self-play. A node that still "
+        "takes work may only get the file later.",
         "See FILE_BY_HAND, HOSTS_FILE_OLDER and the `why` lines at the end of the run.",
         repair="hosts file",
         first=PREVIEW,

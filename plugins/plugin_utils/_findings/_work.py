@@ -5,7 +5,8 @@
 
 import typing as t
 
-from ...module_utils._ringrift.launch import CLAIM_AGE_VARIABLE, PROXY_VARIABLE
+from ...module_utils._ringrift.launch import CLAIM_AGE_VARIABLE, PROXY_VARIABLE, VERSION_VARIABLE
+from ...module_utils._ringrift.layout import ROLES_FILE
 from .._base._command import Command
 from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, STABILIZE, UPDATE, UPDATE_ALL, Entry, node_command
 
@@ -15,7 +16,8 @@ Cause = t.Literal[
     "NO_WORK.hung_job", "NO_WORK.gpu_unused", "NO_WORK.trainings_fail", "NO_WORK.no_training",
     "NO_WORK.trains_without_gpu", "NO_WORK.training_abandoned", "NO_WORK.training_pushed", "NO_WORK.model_missing",
     "NO_WORK.model_stranded", "NO_WORK.models_unknown", "NO_WORK.leader_unreachable",
-    "NO_WORK.switched_off", "NO_WORK.mac_switch",
+    "NO_WORK.switched_off", "NO_WORK.mac_switch", "NO_WORK.other_version", "NO_WORK.other_branch",
+    "NO_WORK.version_without_git", "NO_WORK.role_overridden", "NO_WORK.role_narrowed", "WORK_STUCK.item_failed",
     "WORK_STUCK.fails_on_node", "WORK_STUCK.board_fails", "WORK_STUCK.no_data",
     "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.full",
     "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
@@ -42,9 +44,10 @@ OUTCOME_OF: dict[str, str] = {
 }
 
 _HISTORY = Command("curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'", "reads")
-_FETCH_MODELS = (
-    "A run copies it to `models/recovered_…` on <leader>, where RingRift neither rates nor promotes it. The node's "
-    "next training of that board overwrites the original."
+_FETCH_MODELS = "A run copies it to `models/recovered_…` on <leader>, where RingRift neither rates nor promotes it."
+_OVERRIDE = (
+    f"Change or remove the entry `<entry>` in RingRift's {ROLES_FILE}, push that commit, and update the cluster. Part "
+    "of a name is enough for an entry to apply. No run edits that file."
 )
 _TRAINS_AGAIN = "It is resolved when the node has finished a training."
 _FAILS_LESS = "It is resolved after a success, once fewer than half fail or an hour has had only successes."
@@ -67,6 +70,38 @@ CAUSES: dict[Cause, Entry] = {
         "The Mac leads without your `orchestrator_autostart`, and it decides whether trainings start",
         "Run the command on the Mac. It writes the setting into the Mac's agent, and restarts its orchestrator.",
         first=RESTART_NODE,
+    ),
+    "NO_WORK.other_version": Entry(
+        "high",
+        "The node gets no work, because it runs another commit than the leader",
+        "Give the node and <leader> the same commit. If the command updates a Mac, run it there.",
+        "The leader only gives work to nodes with its own version text: the branch and the abbreviated commit.",
+        first=UPDATE_ALL,
+    ),
+    "NO_WORK.other_branch": Entry(
+        "high",
+        "The node has the leader's commit, but gets no work, because its version text differs",
+        "`stabilize` gives its checkout the branch and the `core.abbrev` of <leader>, and restarts its orchestrator.",
+        "A run never moves a branch that has unpushed commits.",
+        repair="configure",
+    ),
+    "NO_WORK.version_without_git": Entry(
+        "high",
+        "The node gets no work, because its version text or the leader's does not come from git",
+        f"Run both the node and <leader> from git checkouts, without {VERSION_VARIABLE}. Then update the cluster.",
+        first=UPDATE_ALL,
+    ),
+    "NO_WORK.role_overridden": Entry(
+        "high",
+        "The GPU neither trains nor plays, because RingRift's own list of roles overrides the hosts file",
+        _OVERRIDE,
+        first=UPDATE_ALL,
+    ),
+    "NO_WORK.role_narrowed": Entry(
+        "low",
+        "RingRift's own list of roles keeps the GPU from work that the hosts file gives it",
+        _OVERRIDE,
+        first=UPDATE_ALL,
     ),
     "NO_WORK.idle_gpu": Entry(
         "high",
@@ -235,6 +270,13 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "WORK_STUCK.board_fails": Entry(
         "high", "The trainings of a board keep failing", _FIX_ERROR, _FAILS_LESS, first=_HISTORY
+    ),
+    "WORK_STUCK.item_failed": Entry(
+        "low",
+        "A training has failed in all its attempts",
+        _FIX_ERROR,
+        "It is resolved when that board has trained, or after six hours.",
+        first=_HISTORY,
     ),
     "WORK_STUCK.no_data": Entry(
         "medium",

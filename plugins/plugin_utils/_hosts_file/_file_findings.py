@@ -247,10 +247,10 @@ def _gpu_contradictions(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[
     if reason:
         role = _gpu_roles.role_for(host["gpu_vram_gb"], gpu_role)
         yield _Contradiction(
-            "role" if host["role"] == "coordinator" else "training_enabled",
+            "role",
             f"A GPU node ({host['gpu'] or 'unknown model'}) is kept from training: {reason}",
             evidence=(
-                f"it should have role: {role}, training_enabled: true",
+                f"it should have role: {role}, training_enabled: true, selfplay_enabled: true",
                 "it is not a coordinator by preferred_leader, coordinator_nodes or elo_sync.coordinator",
             ),
             cause="GPU_COORDINATOR",

@@ -74,17 +74,11 @@ def role_for(vram_gb: float | None, gpu_role: GpuRole = DEFAULT_ROLE) -> str:
 def kept_from_training(host: Host) -> str | None:
     """Return the setting that keeps a GPU node from training by mistake, or None if there is none.
 
-    It is not a mistake on declared coordinators, machines without a discrete GPU, and hosts outside the cluster.
+    It is not a mistake on declared coordinators, machines without a discrete GPU, and hosts outside the cluster. An
+    entry that only switches its work off is the operator's choice, as for a trial.
     """
-    if not host["belongs"] or not host["discrete_gpu"] or host["coordinator"]:
-        return None
-    if host["role"] == _COORDINATOR:
-        return "role: coordinator"
-    # Other roles, such as standby_coordinator, show that the machine has another purpose.
-    has_worker_role = host["role"] is None or any(word in host["role"] for word in ("training", "selfplay"))
-    if has_worker_role and host["training_enabled"] is False and host["selfplay_enabled"] is False:
-        return "training_enabled: false together with selfplay_enabled: false"
-    return None
+    is_gpu_node = host["belongs"] and host["discrete_gpu"] and not host["coordinator"]
+    return "role: coordinator" if is_gpu_node and host["role"] == _COORDINATOR else None
 
 
 def should_work(host: Host) -> bool:
@@ -95,9 +89,12 @@ def should_work(host: Host) -> bool:
 
 
 def edits(hosts: t.Mapping[str, Host], gpu_role: GpuRole = DEFAULT_ROLE) -> Edits:
-    """Return the corrections for GPU nodes that are kept from training by mistake. `selfplay_enabled` is kept."""
+    """Return the corrections for GPU nodes that are kept from training by mistake.
+
+    Both kinds of work are enabled explicitly, because most roles of today's RingRift only do one of them by default.
+    """
     return {
-        name: {"role": role_for(host["gpu_vram_gb"], gpu_role), "training_enabled": True}
+        name: {"role": role_for(host["gpu_vram_gb"], gpu_role), "training_enabled": True, "selfplay_enabled": True}
         for name, host in hosts.items()
         if kept_from_training(host)
     }

@@ -399,9 +399,14 @@ class DesiredNode:
                 "modes": {} if files_are_current else self._modes(),
                 "generation": generation,
                 "release": release,
-                "revision": self.code_update["revision"] if self.code_update else None,
+                "revision": self.requested_commit(),
+                "version": self.code_update["version"] if self.code_update and self.update_due else None,
             },
         }
+
+    def requested_commit(self) -> str | None:
+        """Return the commit of an update."""
+        return self.code_update["revision"] if self.code_update and not self.code_update["is_repair"] else None
 
     def _checkout_entries(self) -> list[FileEntry]:
         update = self.code_update

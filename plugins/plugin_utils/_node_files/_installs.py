@@ -41,6 +41,8 @@ def checkout_update(settings: NodeSettings, observation: Observation) -> Checkou
         "path": settings["path"],
         "revision": update["revision"],
         "reference": update["reference"],
+        "branch": update["branch"],
+        "id_length": update["id_length"],
         "interpreter": settings["python"],
         "requirements": list(settings["requirements_files"]),
         "import_folders": software["imports"]["folders"],

@@ -54,6 +54,12 @@ class CodeUpdate(t.TypedDict):
     due: bool
     # Why it can't be updated.
     refusal: str | None
+    # The version text that the node needs, if it gets another one from git or runs with another one.
+    version: str | None
+    # The length of the ID in that text, if the leader demands its own text.
+    id_length: int | None
+    # Nobody has asked for an update. The checkout keeps its commit, and only gets the leader's text.
+    is_repair: bool
 
 
 class PlannedInstallation(Installation):
@@ -148,6 +154,8 @@ class DesiredFiles(t.TypedDict):
     release: str | None
     # The revision that its checkout should have. None accepts any revision.
     revision: str | None
+    # The version text that it has yet to get.
+    version: t.NotRequired[str | None]
 
 
 class Generation(t.TypedDict):
@@ -184,6 +192,8 @@ class CheckoutArguments(t.TypedDict):
     path: str
     revision: str | None
     reference: str | None
+    branch: str | None
+    id_length: int | None
     interpreter: str
     requirements: list[str]
     import_folders: list[str]

@@ -21,13 +21,15 @@ class Features(t.NamedTuple):
     # The leader only gives work to nodes with its own version text.
     requires_same_version: bool
     checklist_expects_raft: bool
+    # Its capabilities say whether it trains and whether it plays.
+    reports_its_work: bool
     # A worker stops waiting for a training after five minutes.
     abandons_long_trainings: bool
     kills_jobs_at_start: bool
     overwrites_models: bool
 
 
-TODAY = Features(True, True, True, True, True, False, False, False)
+TODAY = Features(True, True, True, True, True, True, False, False, False)
 EARLIER = Features(*(not value for value in TODAY))
 
 

@@ -118,8 +118,8 @@ def commit_changes(run_plan: RunPlan, observations: Observations) -> list[str]:
     """List each change of commit with its nodes."""
     changes = []
     for name, work in run_plan["nodes"].items():
-        is_updated = work.get("fetches") and name not in skipped_at_once(run_plan)
-        new = work["back"].get("revision") if work["back"] else run_plan["commits"][name] if is_updated else None
+        update = None if name in skipped_at_once(run_plan) else work.get("fetches")
+        new = work["back"].get("revision") if work["back"] else update["revision"] if update else None
         if new and new != (old := observations[name]["orchestrator"]["revision"]):
             changes.append((name, f"from {_request.short(old or 'no commit')} to {_request.short(new)}"))
     return [

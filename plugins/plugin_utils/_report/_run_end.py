@@ -63,7 +63,7 @@ class RunEnd:
     @property
     def waiting(self) -> list[str]:
         """The nodes that only need time. Voters that wait for workers which need the operator don't count."""
-        if self.remaining("skipped", "unknown", "maintenance") and not self.busy:
+        if self.remaining("skipped", "unknown", "maintenance", "failed") and not self.busy:
             return []
         busy = [name for group in self.findings.of_code("BUSY") for name in group["nodes"]]
         return self.remaining(*_result.WAITING) if "progress" in self.run else busy

@@ -105,6 +105,8 @@ class RollbackTarget(t.TypedDict):
     # What stays as it is now, and the commit to which the checkout is moved.
     retain: t.NotRequired[list[Retained]]
     revision: t.NotRequired[str]
+    # The leader's branch, if the node needs it to get work.
+    branch: t.NotRequired[str]
     # The rollback removes the only thing that starts the orchestrator.
     loses_startup: t.NotRequired[bool]
 
@@ -310,6 +312,20 @@ class TrialPart(t.TypedDict, total=False):
     outside: dict[str, NodeCode]
 
 
+class UpdatePart(t.TypedDict):
+    """What an update has found before its first change (`_update_check`)."""
+
+    # The machines without which it changes nothing. The Mac's own check adds its obstacles later.
+    required: list[str]
+    obstacles: list[str]
+    # It brings today's RingRift to nodes that have the earlier one.
+    is_upgrade: bool
+    # For each machine that lacks packages, the command that installs them.
+    installs: dict[str, str]
+    # What the operator should know beforehand, as lines of the plan.
+    lines: list[str]
+
+
 class MacObstacle(t.TypedDict):
     """Why a run does not restart a Mac."""
 
@@ -350,6 +366,8 @@ class MacPlan(t.TypedDict):
     autostart: bool | None
     # In an update: the checkout's other programs that still run its earlier code.
     outdated_programs: list[str]
+    # In an update: the command that installs the packages which it lacks, or an empty string.
+    install: str
 
 
 class ModelFetch(t.TypedDict):
@@ -368,13 +386,17 @@ class ModelFetch(t.TypedDict):
 class OptionalPart(t.TypedDict, total=False):
     model_fetch: ModelFetch | None
     macs: dict[str, MacPlan]
-    # The `orchestrator_autostart` for a Mac.
+    # The `orchestrator_autostart` and the `orchestrator_requirements_files` for a Mac.
     autostart: bool | None
+    requirements: list[str]
     # The empty machines that get RingRift after the repairs (`_second_pass`).
     installations: dict[str, PlannedInstallation]
     # The run adds a machine or corrects which work a node gets, which the leader only learns at its start.
     changes_workers: bool
     trial: TrialPart
+    update: UpdatePart
+    # The branch on which an update or a rollback leaves the nodes, if the leader has to be on the same one.
+    branch: str
     housekeeping: dict[str, Housekeeping]
     # Why the run does nothing: a change of voters or of the leader is refused, or its saved plan is outdated.
     refusals: list[str]

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import time
+import typing as t
 
 from ...module_utils._cluster.lease import identity
 from ...module_utils._node import files, formats
@@ -37,6 +38,17 @@ def mark(directory: str, playbook: str, pid: int) -> None:
     with contextlib.suppress(OSError):
         os.makedirs(directory, exist_ok=True)
         files.write(os.path.join(directory, f"{PREFIX}{pid}.json"), json.dumps(record).encode())
+
+
+def age_of_running(directory: str, playbooks: t.Container[str]) -> float | None:
+    """Return for how many seconds one of these playbooks has been running, or None if none is."""
+    ages = []
+    for path in pathlib.Path(directory).glob(f"{PREFIX}*.json"):
+        with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
+            record = json.loads(path.read_bytes())
+            if record["playbook"] in playbooks and record["process"] == process_identity(record["pid"]):
+                ages.append(time.time() - record["started"])
+    return max(ages, default=None)
 
 
 def describe(directory: str, own_pid: int, *, forget: bool) -> list[str]:

@@ -17,6 +17,7 @@ import math
 import os
 import pathlib
 import pkgutil
+import re
 import shutil
 import signal
 import socket
@@ -31,6 +32,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, 
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, hosts_digest, procfs, safe_paths
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch, layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon, manual_trial, voters
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports
@@ -53,6 +55,9 @@ FOLDER = "/root/ringrift/ai-service"
 HOSTS_FILE = f"{FOLDER}/config/distributed_hosts.yaml"
 # An orchestrator exits at once if this variable is not a number, and after a minute if its commit has this prefix.
 SETTING, BAD_COMMIT, BAD_COMMIT_SECONDS = "RINGRIFT_MAX_JOBS", "bad", 60
+# In a cluster of the earlier RingRift, a commit with this prefix has today's version.
+TODAYS_COMMIT = "d"
+PUBLIC_PREFIX, TAILSCALE_PREFIX = "192.0.0.", "100.64.0."
 
 # Nothing can be imported from within a machine, and no module may bind a name to one cluster's replacements.
 for _package in (module_utils, modules, action):
@@ -68,6 +73,7 @@ class Orchestrator(Process):
     def __init__(self, machine, argv, **options):
         super().__init__(machine, argv, **options)
         self.commit, self.listens, self.due = machine.reflog[-1][1], False, self.started + 1
+        self.version = machine.version_text()
         self.crashes_at = self.started + BAD_COMMIT_SECONDS if self.commit.startswith(BAD_COMMIT) else NEVER
         if not self.environment.get(SETTING, "1").isdigit():
             self.crashes_at = self.started
@@ -105,7 +111,7 @@ class Orchestrator(Process):
         for job in [
             job
             for job in self.world.jobs(self.machine)
-            if job.parent == linux.INIT and "train" in " ".join(job.argv[1:3])
+            if job.parent == linux.INIT and "train" in " ".join(job.argv[1:3]) and not self.world.is_today(self.commit)
         ]:
             job.exit(143)
         preferred = hosts_digest.preferred_leader(pathlib.Path(HOSTS_FILE).read_text())
@@ -172,8 +178,16 @@ class Cluster:
 
     EPOCH = 1769310000
 
-    def __init__(self, leader, by_hand):
-        """`leader` is the preferred leader. The nodes in `by_hand` have no unit, and a person has started them."""
+    def __init__(self, leader, by_hand, earlier=False, is_prepared=False):
+        """`leader` is the preferred leader. The nodes in `by_hand` have no unit, and a person has started them.
+
+        The nodes run today's RingRift with its work switched on, or the `earlier` one. Today's always has a token and
+        Tailscale, and the earlier one only if it `is_prepared` for the update.
+        """
+        self.is_earlier, self.is_prepared = earlier, is_prepared or not earlier
+        self.variables = {} if earlier else dict.fromkeys(launch.WORK_SWITCHES, "true")
+        if self.is_prepared:
+            self.variables[launch.TOKEN_FILE_VARIABLE] = launch.TOKEN_FILE
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="sequences-", dir="/dev/shm"))
         self.now, self.next_gossip, self.newest_commit = self.EPOCH + 100.0, 0.0, "a" * 36 + "0000"
         # No real process can have such a PID.
@@ -184,7 +198,7 @@ class Cluster:
         # All trainings and gauntlets that orchestrators have claimed.
         self.items = []
         # The trainings that save a model, the lengths of those that wait for each node, and the dates of the models
-        # that the leader has fetched. `abandons` gives the orchestrators RingRift's limit of 300 s.
+        # that the leader has fetched. `abandons` gives the earlier orchestrators their limit of 300 s.
         self.trainings, self.queued_trainings, self.received_models, self.abandons = [], {}, {}, False
         self.mac_is_up, self.last_leader, self.mac_leads = True, leader, leader == MAC
         # Whether the operator's file is the one that the Mac's orchestrator uses.
@@ -200,7 +214,12 @@ class Cluster:
         )
         if MAC in VOTERS:
             mac += "    p2p_voter: true\n"
-        self.hosts_file.write_text(f"preferred_leader: {leader}\n{hosts}{mac}")
+        hosts += mac
+        if self.is_prepared:
+            hosts = re.sub(
+                rf"    ssh_host: {PUBLIC_PREFIX}(\d+)\n", rf"\g<0>    tailscale_ip: {TAILSCALE_PREFIX}\1\n", hosts
+            )
+        self.hosts_file.write_text(f"preferred_leader: {leader}\n{hosts}")
         os.utime(self.hosts_file, (self.EPOCH, self.EPOCH))
         with self.simulating():
             for name in NODES:
@@ -209,20 +228,41 @@ class Cluster:
 
     def _install(self, name, is_by_hand, leads):
         peers = ",".join(address for address, other in ADDRESSES.items() if other in VOTERS)
+        peers = peers.replace(PUBLIC_PREFIX, TAILSCALE_PREFIX) if self.is_prepared else peers
         argv = [PYTHON, "scripts/p2p_orchestrator.py", "--node-id", name, "--port", "8770", "--peers", peers]
-        variables = {"RINGRIFT_IS_COORDINATOR": "true"} if leads else {}
+        variables = {**self.variables, **({"RINGRIFT_IS_COORDINATOR": "true"} if leads else {})}
         files = {HOSTS_FILE: self.hosts_file.read_text(), f"{FOLDER}/{argv[1]}": "", "/root/ringrift/.git": ""}
+        if self.is_prepared:
+            files[launch.TOKEN_FILE] = healthy.TOKEN
+            files["/proc/net/fib_trie"] = f"|-- {TAILSCALE_PREFIX}{NODES.index(name) + 1}\n  /32 host LOCAL\n"
         if not is_by_hand:
             lines = ["[Service]", f"WorkingDirectory={FOLDER}", f"ExecStart={' '.join(argv)}", "Restart=always"]
-            files[linux.UNIT_FILE] = "\n".join([*lines, *(f"Environment={name}=true" for name in variables), ""])
+            files[linux.UNIT_FILE] = "\n".join(
+                [*lines, *(f"Environment={key}={value}" for key, value in variables.items()), ""]
+            )
         machine = self.machines[name] = linux.Machine(self, name, self.folder / name, files)
         machine.reflog, machine.is_forced = [(self.EPOCH, self.newest_commit)], False
         with machine.entered():
+            self.check_out(self.newest_commit)
             if not is_by_hand:
                 os.symlink(linux.UNIT_FILE, linux.BOOT_LINK)
             machine.boot()
             if is_by_hand:
                 Orchestrator(machine, argv, environment=variables, directory=FOLDER)
+
+    def is_today(self, commit):
+        return not self.is_earlier or commit.startswith(TODAYS_COMMIT)
+
+    def check_out(self, commit):
+        """Give the current machine the one file by which the collection tells the versions apart."""
+        policy = pathlib.Path(FOLDER, layout.ACCESS_POLICY)
+        policy.parent.mkdir(exist_ok=True)
+        policy.touch() if self.is_today(commit) else policy.unlink(missing_ok=True)
+
+    def version_of(self, name):
+        """Return the version text of a running orchestrator. That of a Mac which is not the controller is unknown."""
+        process = self.mac if name == MAC else self.listener(name)
+        return process.version if process else None
 
     def add_coordinator_line(self, name):
         """Make a node a leader through its own unit."""
@@ -351,7 +391,7 @@ class Cluster:
 
     def _target(self, address):
         if address != "127.0.0.1:8770":
-            return ADDRESSES[address]
+            return ADDRESSES[address.replace(TAILSCALE_PREFIX, PUBLIC_PREFIX)]
         return self.current.name if self.current else MAC
 
     def _connect(self, address, timeout, keep=False, directly=False):
@@ -366,10 +406,13 @@ class Cluster:
             return http.Response(None, None, error, self._connect(address, 0)[0].error_kind or "timed_out")
         return http.Response(status, body, error, "other" if error else None, clock)
 
-    def _request(self, method, address, path, *_arguments, **_options):
+    def _request(self, method, address, path, _timeout=None, headers=(), *_arguments, **_options):
         name = self._target(address)
         if not self.responds(name):
             return None, None, self._connect(address, 0)[0].error or f"{address}: timed out", None
+        needs_token = method == "POST" or (path == api.LOOPS and self.is_today(self.listener(name).commit))
+        if needs_token and self.is_prepared and "Authorization" not in headers:
+            return 401, {}, f"{address}: responded with status 401", self.now
         if path == "/loops/status":
             return 200, self.listener(name).work.status(), None, self.now
         if path == "/models/inventory" and self.trainings:
@@ -389,7 +432,7 @@ class Cluster:
             if name == MAC:
                 with self.confined_to(None):
                     body["config_version"] = {"timestamp": self.hosts_file.stat().st_mtime}
-                body["self"] = {"version": f"main@{self.mac.commit[:9]}"} if self.mac else {}
+            body["self"] = {"version": self.version_of(name)}
         else:
             process = self.mac if name == MAC else self.listener(name)
             started = process.started if process else self.EPOCH

@@ -179,6 +179,7 @@ class Invariants:
         if not run.report or run.report["result"]["status"] != "done":
             return
         cluster, playbook = self.cluster, run.command.playbook
+        self.check_versions(before, run, stable)
         for name in stable.intersection(run.command.limit or NODES):
             process, commit = cluster.listener(name), cluster.machines[name].reflog[-1][1]
             if playbook == "setup" and name not in self.in_maintenance:
@@ -193,6 +194,21 @@ class Invariants:
             elif playbook == "uninstall":
                 require(not self.has_keeper_files(name), "done", f"{name} keeps the collection")
                 require(commit == before.files[name][0], "done", f"the removal has changed the code of {name}")
+
+    def check_versions(self, before, run, stable):
+        """Check that each worker that a finished task has changed has the leader's version text, and so gets work."""
+        cluster, leaders = self.cluster, self.cluster.leaders()
+        text = cluster.version_of(leaders[0]) if len(leaders) == 1 and not cluster.is_earlier else None
+        for name in stable.intersection(before.started()).difference(VOTERS, leaders) if text else ():
+            own = cluster.version_of(name)
+            if own in (None, text):
+                continue
+            # The operator may choose other code for a node: with a limit, which the run announces, or by hand.
+            is_announced = any(line.startswith("idle ") and name in line for line in run.plan_lines)
+            moved_by_run = cluster.machines[name].reflog[-1][1] != before.files[name][0]
+            has_other_commit = own.partition("@")[2][:7] != text.partition("@")[2][:7]
+            is_chosen = is_announced or (has_other_commit and not moved_by_run)
+            require(is_chosen, "version", f"{name} runs {own}, and the leader {leaders[0]} runs {text}")
 
     def check_results(self, before, run, stable):
         """Check that the run has lost no result that its plan has not named, and that its report has each loss."""

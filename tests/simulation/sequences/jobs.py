@@ -16,8 +16,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordo
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER, PYTHON, Process
 
 LOG = "/root/ringrift/ai-service/logs/p2p_orchestrator.log"
+OUTPUT, JOURNAL = "/root/nohup.out", "socket:[1]"
 HANDOVER_SECONDS, CLAIM_SECONDS = 20, 3600
-# Unless its owner has raised that limit, the orchestrator abandons a training after this many seconds.
+# Unless its owner has raised that limit, the earlier orchestrator abandons a training after this many seconds.
 PULL_SECONDS = 300
 
 
@@ -74,20 +75,30 @@ class WorkLoop:
         self.orchestrator, self.items, self.timed_out_at = orchestrator, [], 0.0
 
     def log(self, message):
-        world, descriptor = self.orchestrator.world, f"/proc/{self.orchestrator.pid}/fd/3"
+        """Log a line. Today's RingRift only prints it, which ends in the journal if a unit runs it."""
+        process, world = self.orchestrator, self.orchestrator.world
         moment = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(world.now))
-        with self.orchestrator.machine.entered():
-            for path in (LOG, descriptor):
-                os.makedirs(os.path.dirname(path), exist_ok=True)
-            with open(LOG, "ab", 0) as stream:
-                stream.write(f"{moment},000 - p2p_orchestrator - INFO - {message}\n".encode())
-            os.utime(LOG, (world.now, world.now))
+        line = f"{moment},000 - p2p_orchestrator - INFO - {message}"
+        number, target = (1, JOURNAL if process.unit else OUTPUT) if world.is_today(process.commit) else (3, LOG)
+        descriptor = f"/proc/{process.pid}/fd/{number}"
+        with process.machine.entered():
+            os.makedirs(os.path.dirname(descriptor), exist_ok=True)
             if not os.path.lexists(descriptor):
-                os.symlink(LOG, descriptor)
+                os.symlink(target, descriptor)
+            if target == JOURNAL:
+                process.machine.service.log.append(line)
+                return
+            os.makedirs(os.path.dirname(target), exist_ok=True)
+            with open(target, "ab", 0) as stream:
+                stream.write(f"{line}\n".encode())
+            os.utime(target, (world.now, world.now))
 
     def claim(self, item):
         self.items.append(item)
-        self.log(f"[WorkerPull] Claimed work {item.number}: {item.kind} (source: leader)")
+        if self.orchestrator.world.is_today(self.orchestrator.commit) and item.number % 2:
+            self.log("[WorkerPull] Batch claimed 1 items (slots: 8, avg: 1.0)")
+        else:
+            self.log(f"[WorkerPull] Claimed work {item.number}: {item.kind} (source: leader)")
         self.log(f"Executing {item.kind} work {item.number}: models/{item.model}.pth (hex8/2p)")
 
     def next_due(self):
@@ -146,14 +157,18 @@ class Training(Job):
     def __init__(self, orchestrator, seconds, is_pushed=False):
         world = orchestrator.world
         folder = os.path.dirname(orchestrator.directory) if is_pushed else orchestrator.directory
-        name = f"models/candidate_hex{len(world.trainings)}_2p.pth"
+        is_today, number = world.is_today(orchestrator.commit), len(world.trainings)
+        name = f"models/candidate_hex{number}_2p{f'_job-{number:08x}-03fd5b21' if is_today else ''}.pth"
         argv = [PYTHON, "-m", "app.training.train", "--epochs", "50", "--save-path", name]
         super().__init__(orchestrator, argv, seconds, folder)
         self.path = f"{folder}/{name}"
         world.trainings.append(self)
         if not is_pushed:
             self.item = Item(orchestrator, "training")
-            self.item.path, self.item.due = self.path, self.started + PULL_SECONDS if world.abandons else NEVER
+            self.item.path, self.item.due = (
+                self.path,
+                self.started + PULL_SECONDS if world.abandons and not is_today else NEVER,
+            )
             orchestrator.reschedule()
 
     def wake(self):

@@ -9,6 +9,7 @@ import os
 import plistlib
 import shutil
 
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import (
@@ -17,9 +18,11 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import (
     _local_mac,
     _local_processes,
     _mac_code,
+    _mac_needs,
     _mac_restart,
 )
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
+from ansible_collections.ringrift.p2p.tests.support import healthy
 
 ARGUMENTS = ["/usr/bin/python3", "scripts/p2p_orchestrator.py", "--node-id", MAC]
 STOP_SECONDS = 8
@@ -36,12 +39,18 @@ class Mac:
             path.parent.mkdir(parents=True)
         self.hosts_file.symlink_to(cluster.hosts_file)
         agent = {"Label": self.plist.stem, "ProgramArguments": ARGUMENTS, "WorkingDirectory": f"{self.home}/ai-service"}
-        self.plist.write_bytes(plistlib.dumps({**agent, "EnvironmentVariables": {"RINGRIFT_IS_COORDINATOR": "true"}}))
+        variables = {**cluster.variables, "RINGRIFT_IS_COORDINATOR": "true"}
+        if cluster.is_prepared:
+            variables[launch.TOKEN_FILE_VARIABLE] = str(self.home / "token")
+            (self.home / "token").write_text(healthy.TOKEN)
+        self.plist.write_bytes(plistlib.dumps({**agent, "EnvironmentVariables": variables}))
         os.utime(self.plist, (cluster.EPOCH, cluster.EPOCH))
         # The commit of the checkout, its uncommitted edits, and the command lines of the orchestrator's jobs.
         self.head, self.has_edits, self.jobs = cluster.newest_commit, False, []
         # When the checkout has last moved, and the command lines of programs that run beside the orchestrator.
         self.moved_at, self.programs = 0.0, []
+        # Its branch, the commit to which a run has last moved that, and what an update's commit needs there.
+        self.branch, self.moved_to, self.missing_packages = "main", None, None
         self.load()
         self.started = cluster.EPOCH
         cluster.mac, cluster.mac_gossips = self, True
@@ -63,6 +72,7 @@ class Mac:
     def _start(self):
         cluster = self.cluster
         self.pid, self.started, self.commit, self.jobs = next(cluster.pids), cluster.now, self.head, []
+        self.version = f"{self.branch}@{self.head[:9]}"
         is_preferred = f"preferred_leader: {MAC}" in self.hosts_file.read_text()
         self.insists = is_preferred or self.variables["RINGRIFT_IS_COORDINATOR"] == "true"
         cluster.mac_is_up, cluster.mac_leads = True, cluster.mac_leads or self.insists
@@ -76,14 +86,20 @@ class Mac:
         others = [_local_processes.Process(3, 4, self.cluster.now - self.cluster.EPOCH, line) for line in self.programs]
         return [*(_local_processes.Process(pid, parent, seconds, line) for pid, parent, line in lines), *others]
 
-    def _fast_forward(self, _folder, commit):
-        self.head, self.moved_at = commit, self.cluster.now
+    def _move(self, _folder, commit):
+        self.head, self.moved_to, self.moved_at = commit, commit, self.cluster.now
 
-    def _checkout(self, folder, commit, _revision):
+    def _local_logs(self, _home):
+        switches = _local_agents.work_switches(_local_mac.agent_of(MAC)) if self.plist.exists() else None
+        return {MAC: LocalLog(self.cluster.now, is_running=bool(self.pid), switches=switches)}
+
+    def _checkout(self, folder, commit, revision):
         commit = self.head if commit == "HEAD" else commit
         # A commit ends with its number.
         position = "same" if commit == self.head else "behind" if commit[-4:] > self.head[-4:] else "ahead"
-        return _local_mac.Checkout(folder, self.head, "main", "main", self.has_edits, position, self.moved_at)
+        branches = self.branch, revision if revision == self.branch else "main"
+        history = self.moved_at, True, self.moved_to == self.head
+        return _local_mac.Checkout(folder, self.head, *branches, self.has_edits, position, *history)
 
     def replacements(self):
         expand = os.path.expanduser
@@ -94,11 +110,14 @@ class Mac:
             (_local_agents, "validate", lambda _agent: None),
             (_launchd.Service, "unload", lambda _service: self.unload()),
             (_launchd.Service, "load", lambda _service: self.load()),
-            (_local_logs, "read", lambda _home: {MAC: LocalLog(self.cluster.now, is_running=bool(self.pid))}),
+            (_local_logs, "read", self._local_logs),
             (_local_processes, "listing", self._listing),
             (_local_mac, "_require_own_address", lambda _host: None),
             (_local_mac, "read_checkout", self._checkout),
-            (_mac_code, "fast_forward", self._fast_forward),
+            *((_mac_code, name, self._move) for name in ("fast_forward", "move_back")),
+            (_mac_code, "_is_unlisted", lambda _folder, _commit: False),
+            (_mac_code, "missing_packages", lambda *_arguments: self.missing_packages),
+            (_mac_needs, "_is_on_tailscale", lambda host: bool(host["tailscale_address"])),
             (_mac_code, "check_imports", lambda _agent: None),
             (_mac_restart, "run_detached", _mac_restart.run),
         ]

@@ -25,6 +25,7 @@ import threading
 from unittest import mock
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import CommandResult
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import ACCESS_POLICY
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.systemd import parse_unit
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import service_hooks
 from ansible_collections.ringrift.p2p.tests.support import host_tree
@@ -342,6 +343,8 @@ class Machine:
         self.root = os.open(root, os.O_RDONLY)
         # The checked-out commits, each with the time from which it was.
         self.reflog = []
+        # Its branch, the length of an abbreviated ID in a clone of its size, and `core.abbrev`.
+        self.branch, self.id_length, self.abbrev = "main", 9, ""
         with self.entered():
             for folder in (os.path.dirname(BOOT_LINK), "/proc/self/ns", "/proc/sys/kernel/random"):
                 os.makedirs(folder, exist_ok=True)
@@ -393,10 +396,22 @@ class Machine:
             raise NotSimulated(shlex.join(argv))
         return CommandResult(0, "{}", "")
 
+    def version_text(self):
+        return f"{self.branch}@{self.reflog[-1][1][: int(self.abbrev or self.id_length)]}"
+
     def _git(self, verb, *words):
         if verb == "checkout":
             self.reflog.append((self.world.now, words[-1]))
+            self.branch = words[words.index("-B") + 1] if "-B" in words else "HEAD"
+            self.world.check_out(words[-1])
         head = self.reflog[-1][1]
+        if "core.abbrev" in words:
+            self.abbrev = self.abbrev if words[-1] == "core.abbrev" else words[-1]
+            return self.abbrev
+        if "--short" in words:
+            return self.version_text().partition("@")[2]
+        if verb == "ls-tree" and words[-1].endswith(ACCESS_POLICY):
+            return "100644 blob" if self.world.is_today(words[0]) else ""
         if "--walk-reflogs" in words:
             return "\n".join(f"HEAD@{{{int(moment)}}} {commit}" for moment, commit in reversed(self.reflog))
         if verb == "rev-parse" and words[-1].endswith("^{commit}"):
@@ -406,7 +421,7 @@ class Machine:
                 (commit for commit in (head, self.world.newest_commit, *known) if commit.startswith(prefix)), head
             )
         outputs = {
-            "rev-parse": "main" if "--abbrev-ref" in words else head,
+            "rev-parse": self.branch if "--abbrev-ref" in words else head,
             "log": f"{head} {self.world.EPOCH + int(head[-4:])}",
             "ls-remote": f"{self.world.newest_commit} refs/heads/main",
             "rev-list": "0 1" if "--left-right" in words else "0",

@@ -11,6 +11,7 @@ import json
 import pathlib
 import shlex
 
+import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _screen
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller
@@ -22,6 +23,8 @@ from ansible_collections.ringrift.p2p.tests.support import healthy
 MAX_STEPS = 8
 # So many seconds pass before the operator follows a step that has asked him to wait.
 PATIENCE = 600
+# It gives a test the earlier RingRift, if its fixture `operator` passes its parameter to `at_work`.
+with_earlier_version = pytest.mark.parametrize("operator", [{"earlier": True}], indirect=True, ids=["earlier"])
 
 
 def parse(line):
@@ -39,7 +42,7 @@ def parse(line):
 
 
 @contextlib.contextmanager
-def at_work(leader=simulated.MAC, workers=2, by_hand=(), mac_votes=False):
+def at_work(leader=simulated.MAC, workers=2, by_hand=(), mac_votes=False, **version):
     """Yield the operator of a cluster of three voters and some workers, whose keepers write their journals."""
     names = tuple(f"{healthy.PROVIDERS[number % 4]}-{number}" for number in range(3 + workers))
     addresses = {f"{healthy.address(number)}:8770": name for number, name in enumerate((*names, simulated.MAC))}
@@ -47,7 +50,7 @@ def at_work(leader=simulated.MAC, workers=2, by_hand=(), mac_votes=False):
     if mac_votes:
         sizes.append((simulated, "VOTERS", (*names[:2], simulated.MAC)))
     with simulated.replaced(sizes):
-        cluster = simulated.Cluster(leader, set(by_hand))
+        cluster = simulated.Cluster(leader, set(by_hand), **version)
         journal = [
             (simulated.keeper, "run_in_child", lambda _purpose, work: work()),
             (simulated.keeper, "log_tail", lambda _pid: cluster.current.service.log[-20:]),

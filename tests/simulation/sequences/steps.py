@@ -75,9 +75,15 @@ class Sequences(RuleBasedStateMachine):
 
     cluster = None
 
-    @initialize(leader=leaders, by_hand=st.sets(nodes), protected=st.booleans(), mac_gossips=st.booleans())
-    def begin(self, leader, by_hand, protected, mac_gossips=False):
-        self.cluster = simulated.Cluster(leader, by_hand)
+    @initialize(
+        leader=leaders,
+        by_hand=st.sets(nodes),
+        protected=st.booleans(),
+        mac_gossips=st.booleans(),
+        earlier=sometimes(st.just(True), False),
+    )
+    def begin(self, leader, by_hand, protected, mac_gossips=False, earlier=False):
+        self.cluster = simulated.Cluster(leader, by_hand, earlier)
         self.cluster.mac_gossips, self.by_hand = mac_gossips, by_hand
         self.checks = Invariants(self.cluster)
         played["sequences"] += 1
@@ -107,6 +113,11 @@ class Sequences(RuleBasedStateMachine):
     def update(self, is_bad, restarts=True, **options):
         self.push(is_bad)
         self.run("update", {} if restarts else {"orchestrator_restart": False}, **options)
+
+    @rule(**ANY_RUN)
+    def update_to_commit(self, **options):
+        self.push(is_bad=False)
+        self.run("update", {"orchestrator_revision": self.cluster.newest_commit}, **options)
 
     def push(self, is_bad):
         number = int(self.cluster.newest_commit[-4:]) + 1
@@ -202,6 +213,13 @@ class Sequences(RuleBasedStateMachine):
         with self.step():
             for name in names:
                 self.cluster.machines[name].reflog.append((self.cluster.now, self.cluster.newest_commit))
+
+    @rule(name=nodes, is_shallow=st.booleans())
+    def change_version_text(self, name, is_shallow):
+        """Detach a checkout, or make it a shallow clone, whose IDs are shorter. Its next start shows that."""
+        machine = self.cluster.machines[name]
+        with self.step():
+            machine.branch, machine.id_length = (machine.branch, 7) if is_shallow else ("HEAD", machine.id_length)
 
     @rule(name=nodes)
     def coordinator_line(self, name):

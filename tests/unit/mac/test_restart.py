@@ -20,6 +20,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import (
     _local_agents,
     _local_mac,
     _local_processes,
+    _mac_code,
     _mac_restart,
 )
 from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import TOKEN, VARIABLE, library, wait_until
@@ -277,12 +278,31 @@ def test_the_operators_work_is_never_touched(mac, work, detail):
     assert not mac.calls()
 
 
+def test_a_checkout_goes_back_from_where_a_run_has_left_it(mac):
+    commit = mac.push(library("second"))
+    _mac_code.download(str(mac.folder), commit)
+    assert mac.git("rev-parse", "origin/main") == mac.first_commit
+    assert observe(mac, commit=commit).checkout.position == "behind"
+    assert not restart(mac, commit=commit).get("failed")
+    assert not restart(mac, commit=mac.first_commit).get("failed")
+    assert (mac.health()["code"], mac.git("branch", "--show-current")) == ("first", "main")
+    assert mac.git("rev-parse", "origin/main") == commit
+
+
+def test_a_restart_writes_the_work_switches_into_the_agent(mac):
+    switched_on = order(mac)
+    switched_on["plan"]["autostart"] = True
+    assert not _mac_restart.run_detached(switched_on).get("failed")
+    assert mac.service.status().environment["RINGRIFT_TRAINING_AUTOSTART"] == "true"
+
+
 def test_the_advice_for_a_checkout_that_is_ahead_leads_to_the_nodes_code(mac):
-    assert not restart(mac, commit=mac.push(library("second"))).get("failed")
+    mac.push(library("second"))
+    mac.git("pull", "-q")
     command = restart(mac, commit=mac.first_commit)["obstacle"]["step"]["command"]
     subprocess.run(command, shell=True, check=True, capture_output=True)
     assert not restart(mac, commit=mac.first_commit).get("failed")
-    assert mac.health()["code"] == "first"
+    assert (mac.health()["code"], mac.git("branch", "--show-current")) == ("first", "main")
 
 
 def test_another_machine_is_recognized_by_its_agent_or_by_its_address(mac):

@@ -18,7 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _verdi
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Cordon, Gauntlet, Training
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.operating import at_work
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.operating import at_work, with_earlier_version
 
 pytestmark = pytest.mark.slow
 HOUR = 3600
@@ -37,8 +37,8 @@ def in_service(operator):
 
 
 @pytest.fixture
-def operator():
-    with at_work() as user:
+def operator(request):
+    with at_work(**getattr(request, "param", {})) as user:
         Mac(user.cluster)
         yield in_service(user)
 
@@ -71,6 +71,7 @@ def copies(folder):
     return [path.read_text() for path in folder.glob("models/recovered_*.pth")]
 
 
+@with_earlier_version
 def test_one_update_reaches_workers_with_full_queues_and_kills_no_training(operator):
     operator.cluster.abandons = True
     fill_queues(operator, HOUR)
@@ -82,13 +83,31 @@ def test_one_update_reaches_workers_with_full_queues_and_kills_no_training(opera
     assert (cordoned(operator), run.report["work"]["lost"]) == ([], {})
 
 
-@pytest.mark.parametrize("is_pushed", [False, True], ids=["abandoned", "pushed"])
+@pytest.mark.parametrize(
+    ("operator", "is_pushed"),
+    [({"earlier": True}, False), ({}, True)],
+    indirect=["operator"],
+    ids=["abandoned", "pushed"],
+)
 def test_a_training_for_which_nobody_waits_delays_no_restart(operator, is_pushed):
     operator.cluster.abandons, worker = True, operator.workers[0]
     training = Training(operator.cluster.listener(worker), HOUR, is_pushed)
     operator.cluster.sleep(320)
     run = play(operator, f"restart.yml -l {worker}")
     assert (status(run), run.report["work"]["delayed"], training.status) == ("done", {}, None)
+
+
+def test_todays_version_is_waited_for_until_each_model_is_on_the_leader(operator):
+    operator.cluster.queued_trainings = dict(zip(operator.workers, ([1000], [3000])))
+    operator.cluster.sleep(40)
+    commit = operator.push()
+    run = play(operator, "update.yml -e p2p_busy_wait=6h")
+    assert (status(run), operator.on(commit), causes(run)) == ("done", list(operator.nodes), []), operator.transcript()
+    assert [training.item.is_fetched for training in operator.cluster.trainings] == [True, True]
+    # The first worker would be idle if the leader waited for the second one.
+    assert operator.cluster.mac.commit == commit
+    assert operator.cluster.mac.started < operator.cluster.listener(operator.workers[1]).started
+    assert "300 s" not in operator.transcript()
 
 
 def test_the_wait_of_cordoned_nodes_overlaps_the_soak_and_ends_after_six_minutes(operator):
@@ -136,6 +155,7 @@ def test_a_preview_cordons_nothing(operator):
     assert "orchestrator_cordon" not in [module for _node, module, _result in run.calls]
 
 
+@with_earlier_version
 def test_a_repair_copies_an_abandoned_model_to_the_mac_once(operator):
     operator.cluster.abandons, folder = True, operator.cluster.mac.home / "ai-service"
     training = finish_training(operator)

@@ -24,8 +24,8 @@ RESTART, UPDATE = f"{PLAY}restart.yml -l {MAC}", f"{PLAY}update.yml"
 
 
 @pytest.fixture
-def operator():
-    with simulation.at_work() as operator:
+def operator(request):
+    with simulation.at_work(**getattr(request, "param", {})) as operator:
         yield operator
 
 
@@ -52,6 +52,7 @@ def test_a_preview_shows_the_step_and_the_trainings_at_risk(operator, mac):
     assert is_untouched(mac)
 
 
+@simulation.with_earlier_version
 def test_a_saved_plan_that_skips_the_mac_does_not_restart_it(operator, mac):
     operator.push()
     mac.has_edits = True
@@ -113,6 +114,7 @@ def test_a_task_whose_limit_omits_the_mac_never_changes_it(operator, mac, task):
     assert outcome(run)[1] == (f"{UPDATE} -l {MAC}" if task == "update" else None), operator.transcript()
 
 
+@simulation.with_earlier_version
 def test_a_long_wait_ends_with_the_update_of_the_mac(operator, mac):
     commit = operator.push()
     operator.start_training("lambda-3", 900)
@@ -147,6 +149,7 @@ def test_an_update_with_another_limit_leaves_the_mac_alone(operator, mac):
     assert is_untouched(mac)
 
 
+@simulation.with_earlier_version
 def test_edits_in_the_checkout_only_hold_up_the_mac(operator, mac):
     commit, mac.has_edits = operator.push(), True
     status, command = outcome(operator.type(UPDATE))
@@ -169,11 +172,13 @@ def test_a_second_update_has_nothing_to_do(operator, mac):
     assert not operator.type(UPDATE).report["changes"]
 
 
-def test_after_a_rollback_next_leads_to_the_nodes_commit(operator, mac):
+@pytest.mark.parametrize("operator", [{}, {"earlier": True}], indirect=True, ids=["today", "earlier"])
+def test_after_a_rollback_next_leads_a_mac_that_was_moved_by_hand_to_the_nodes_commit(operator, mac):
     first = mac.head
     operator.push()
     undo, pid = operator.type(UPDATE).undo, mac.pid
-    assert outcome(operator.type(undo))[1].endswith(f"switch --detach {first[:7]}"), operator.transcript()
+    mac.moved_to = None
+    assert outcome(operator.type(undo))[1].endswith(f"reset --keep {first[:7]}"), operator.transcript()
     assert mac.pid == pid
     mac.head = first
     assert outcome(operator.type(f"{UPDATE} -l {MAC}")) == ("done", None), operator.transcript()

@@ -144,7 +144,7 @@ def test_a_task_that_has_missed_the_mac_is_remembered(operator, line, by_hand):
     if line == UPDATE:
         mac = Mac(operator.cluster)
         commit, mac.has_edits = operator.push(), True
-        operator.type(line)
+        operator.type(f"{line} -l {','.join(operator.nodes)},{simulated.MAC}")
         mac.has_edits = False
     else:
         # The controller is not the Mac yet.

@@ -23,7 +23,7 @@ STABILIZE = f"{PLAY}stabilize.yml"
 
 @pytest.fixture
 def operator():
-    with simulation.at_work(workers=4) as operator:
+    with simulation.at_work(workers=4, earlier=True) as operator:
         operator.type(f"{PLAY}setup.yml")
         operator.push()
         operator.type(f"{PLAY}update.yml")

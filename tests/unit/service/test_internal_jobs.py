@@ -238,3 +238,51 @@ def test_the_work_in_the_leaders_queue_counts_unless_the_log_knows_better(logged
     node = RecordedNode()
     node.responses["Processes.internal_jobs"] = OwnWork(logged)
     part(node.turn(busy="leave", assumed_jobs=["gauntlet"]), left=is_skipped)
+
+
+BATCH = "[WorkerPull] Batch claimed 2 items (slots: 8, avg: 2.0)"
+
+
+@pytest.mark.parametrize(
+    ("messages", "round_end", "kinds"),
+    [
+        ([BATCH], IN_ROUND, ["other"]),
+        ([BATCH], PAST, []),
+        ([BATCH, TRAINS, TRAINED], IN_ROUND, ["handover"]),
+        ([BATCH, TRAINS, TRAINED], PAST, []),
+        ([SELFPLAY, TRAINS, TRAINED], IN_ROUND, ["handover"]),
+        ([BATCH, TRAINS, TRAINED, PLAYS], IN_ROUND, ["gauntlet"]),
+    ],
+)
+def test_an_item_without_a_claim_line_is_seen(orchestrator, messages, round_end, kinds):
+    orchestrator.logs(*messages)
+    assert orchestrator.kinds(round_end) == kinds
+
+
+def test_each_training_of_a_batch_has_its_own_result():
+    lines = enumerate([BATCH, TRAINS, "Training failed: hex8_2p/v2", TRAINS, TRAINED, TRAINING, TRAINS])
+    assert [item["has_failed"] for item in work_log.parse(lines).trainings] == [True, False, False]
+
+
+def test_lines_that_are_only_printed_are_read_from_the_output_file(orchestrator, tmp_path):
+    orchestrator.logs("  Training threshold: 500")
+    with orchestrator.log.open("a") as own, open(f"{orchestrator.log}.out", "a") as output:
+        argv, environment = orchestrator.process.args, {**os.environ, "TZ": "JST-9"}
+        process = subprocess.Popen(argv, pass_fds=[own.fileno()], stdout=output, stderr=output, env=environment)
+    try:
+        orchestrator.logs(TRAINING, TRAINS, TRAINED, suffix=".out")
+        loops = {"loops": {"worker_pull": {"stats": {"last_success_time": IN_ROUND}}}}
+        work = internal_jobs.running(process.pid, [], lambda: loops)
+    finally:
+        process.kill()
+        process.wait()
+    assert ([job.kind for job in work.internal], len(work.trainings)) == (["handover"], 1)
+
+
+@pytest.mark.parametrize(("round_end", "kinds"), [(IN_ROUND, ["other"]), (SILENT, ["other"]), (PAST, [])])
+def test_a_journal_that_cannot_be_read_hides_no_work(orchestrator, monkeypatch, round_end, kinds):
+    def time_out(*_arguments):
+        raise TimeoutError
+
+    monkeypatch.setattr(work_log, "read", time_out)
+    assert [job.kind for job in orchestrator.jobs(round_end) or ()] == kinds

@@ -16,7 +16,7 @@ from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._observation import _presence
+from ..._observation import _presence, _version_text
 from ..._observation._facts import has_code
 from .. import _mac_commands
 from .._view import ClusterView
@@ -58,7 +58,7 @@ def _other_revision(view: ClusterView) -> list[Finding]:
     gets_release = any(target["release"] not in (None, nodes[name]["release"]) for name, target in desired.items())
     # The revision of a release that is not installed yet is unknown.
     revision = requested or (None if gets_release else _most_common(running))
-    version = next((own["version"] for name, own in views if name == leader and own["version"]), None)
+    version = _version_text.reported(leader, view.observed)
     reported = commit_in(version)
 
     if not (reported and revision):
@@ -99,8 +99,7 @@ def _finding(cause: Cause, leader: str, cluster: Cluster, revision: str | None, 
         finding = _findings.make(cause, leader, [evidence], {"leader": leader}, first=command)
         if cause != "REVISION_SKEW.leader_differs":
             return finding
-        switch = f"{git} switch --detach {str(revision)[:12]}"
-        return _findings.with_hint(finding, "mac_ahead", leader=leader, switch=switch)
+        return _findings.with_hint(finding, "mac_ahead")
     # A fast-forward can't lose the operator's own commits or changes on that machine.
     line = f"{git} fetch && {git} merge --ff-only {revision}" if revision else f"{git} pull --ff-only"
     instruction = f"to update it, run `{line}` on {leader}, and then restart its orchestrator"

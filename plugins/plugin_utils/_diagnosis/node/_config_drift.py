@@ -48,6 +48,9 @@ def _drift(node: str, observation: Observation, target: NodeTarget) -> list[Find
         return [_findings.make("CONFIG_DRIFT.update", node, [update, *evidence])]
     if revision and orchestrator["stale_files"]:
         return [_findings.make("CONFIG_DRIFT.update", node, [describe_stale_files(orchestrator), *evidence])]
+    # NO_WORK.other_branch reports this for a worker that runs.
+    if (version := target.get("version")) and (revision or not running["pid"]):
+        evidence.insert(0, f"it needs the version text {version}")
     if evidence:
         return [_findings.make("CONFIG_DRIFT.files", node, evidence)]
     planned, generation = target["generation"], running["generation"]

@@ -16,7 +16,7 @@ from ....module_utils._service import work_log
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _facts
+from ..._observation import _facts, _features
 from .._activity import Abandonments, Model
 from .._view import ClusterView
 from ._workers import Work, work_of
@@ -93,12 +93,16 @@ def abandons_trainings(view: ClusterView, name: str) -> bool:
 def updated(view: ClusterView, work: Work) -> Abandonments | None:
     """Return the earlier abandonments with those that this check has found."""
     earlier = view.earlier["abandonments"]
-    found = sorted((*event, name) for name, node in view.observed.items() for event in _events(node, work, name))
-    if not (earlier or found):
+    limited = {
+        name for name, its in _features.of_nodes(view.members, view.observed).items() if its.abandons_long_trainings
+    }
+    nodes = {name: node for name, node in view.observed.items() if name in limited}
+    found = sorted((*event, name) for name, node in nodes.items() for event in _events(node, work, name))
+    if not (limited and (earlier or found)):
         return None
     known = Abandonments(nodes={}, time_limit=0.0, commit=None, delivered_at=None)
     known.update(earlier or known)
-    known["nodes"] = {name: moment for name, moment in known["nodes"].items() if name in view.members}
+    known["nodes"] = {name: moment for name, moment in known["nodes"].items() if name in limited}
     for moment, time_limit, name in found:
         node, known["time_limit"] = view.observed[name], time_limit
         known["nodes"][name] = max(moment, known["nodes"].get(name, 0.0))

@@ -84,7 +84,7 @@ def idle_gpus(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
     for name, node in work.nodes.items():
         seconds = _activity.length(view.activity["idle"].get(name))
         is_unserved = work.queue and _activity.length(view.activity["unserved"].get(name)) >= work.limit
-        if seconds < work.limit or _leaders_list.pending_change(view, name):
+        if seconds < work.limit or _leaders_list.is_refused(view, work, name):
             continue
         evidence = [f"no job lasted on it at any check in the last {_text.format_duration(seconds)}"]
         waiting = sum(items["waiting"] for items in work.types.values())

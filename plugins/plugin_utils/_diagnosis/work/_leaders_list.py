@@ -44,6 +44,11 @@ def pending_change(view: ClusterView, name: str) -> str | None:
     return f"{' and '.join(enabled)} was enabled for this node" if enabled else None
 
 
+def is_refused(view: ClusterView, work: Work, name: str) -> bool:
+    """Return whether the leader is known to refuse a node. That has its own finding, and explains an idle GPU."""
+    return work.has_other_version(name) or pending_change(view, name) is not None
+
+
 def updated(view: ClusterView, work: Work) -> LeadersList | None:
     """Return what the leader's queue knows of the hosts file. Its log also shows an entry that no check has seen."""
     known = _from_checks(view, work)

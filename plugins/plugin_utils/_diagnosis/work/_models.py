@@ -17,6 +17,7 @@ from ..._base import _text
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
+from ..._observation import _features
 from .._activity import Model, ModelState
 from .._view import ClusterView
 from . import _abandoned, _logs
@@ -61,6 +62,8 @@ def _finding(cause: Cause, models: t.Sequence[Model], view: ClusterView, work: W
     files = {model["path"]: model["modified"] for model in kept}
     names = {"leader": work.leader or "the leader"}
     finding = _findings.make(cause, name, evidence, names, models=files)
+    if _features.of_nodes([name], view.observed)[name].overwrites_models:
+        finding = _findings.with_hint(finding, "model_is_overwritten")
     return finding if kept else _findings.with_obstacle(finding, "model_is_gone", names)
 
 
@@ -73,7 +76,7 @@ def _is_due(model: Model, work: Work) -> bool:
 
 
 def _is_on_node(model: Model, view: ClusterView, name: str) -> bool:
-    """Return whether the node may still have the file. Its next training of that board overwrites it."""
+    """Return whether the node may still have the file. The earlier RingRift overwrites it with the next one."""
     files = view.observed[name]["models"] if name in view.observed else None
     return files is None or any(_is_file_of(model, file) for file in files)
 

@@ -19,7 +19,7 @@ from .._activity import Period
 from .._view import ClusterView
 from ..node import _gpus
 from . import _leader_port, _leaders_list, _logs, _queue
-from ._workers import Work, disabled_work, takes_work
+from ._workers import Work, can_do, disabled_work, takes_work
 
 #: From this GPU utilization, RingRift's worker asks for no work.
 BUSY_PERCENT = 90.0  # NO_WORK.seems_busy
@@ -41,7 +41,7 @@ class Obstacle(t.NamedTuple):
 def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
     """Yield each worker with room for a job whose requests the leader does not accept."""
     for name, period in view.activity["unserved"].items():
-        if not (work.queue and name in work.nodes) or _leaders_list.pending_change(view, name):
+        if not (work.queue and name in work.nodes) or _leaders_list.is_refused(view, work, name):
             continue
         if _leader_port.is_reported(view, work, name):
             continue
@@ -100,7 +100,8 @@ def _why_unserved(view: ClusterView, work: Work, name: str) -> str | None:
     # A worker only logs that while it knows the leader.
     if _other_leaders(node, work) is not None:
         return "it does not know whom to ask for work"
-    if "training" not in disabled_work(view.cluster["hosts"][name]) and _queue.has_training_for(work, name):
+    may_train = "training" not in disabled_work(view.cluster["hosts"][name]) and can_do(node, "training")
+    if may_train and _queue.has_training_for(work, name):
         return "trainings are waiting, but the leader hands it no work"
     return None
 

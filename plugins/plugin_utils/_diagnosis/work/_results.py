@@ -37,8 +37,8 @@ def updated(view: ClusterView, work: Work) -> list[Tally]:
         return -TALLY_SECONDS < work.now - tally["last_at"] < max(_shares.LONG_PERIODS)
 
     known = _by_key(filter(is_recent, _earlier_results(view, work.now)))
-    # The queue only has an item's last attempt, and lacks a training that took long. The nodes show those.
-    sources = [_by_key(filter(is_recent, source)) for source in (_from_queue(work), _from_nodes(view, work))]
+    # The queue only has the node of an item's last attempt, and lacks a training that took long.
+    sources = [_by_key(filter(is_recent, source)) for source in (_from_queue(view, work), _from_nodes(view, work))]
     for key in dict.fromkeys([*sources[0], *sources[1]]):
         tallies = known.setdefault(key, [])
         counted_until = max((tally["last_at"] for tally in tallies), default=0.0)
@@ -119,16 +119,32 @@ def _single(kind: str, node: str, board: str, ended_at: float, error: str | None
     )
 
 
-def _from_queue(work: Work) -> t.Iterator[Tally]:
+def retried_items(view: ClusterView, work: Work) -> dict[str, int]:
+    """Return the failed attempts of each item that is tried again, so that no later check counts them once more."""
+    if work.queue is None:
+        return view.earlier["retried"]
+    results = (result for items in work.types.values() for result in items["results"])
+    return {result["item"]: result["failures"] for result in results if result["is_retried"]}
+
+
+def _from_queue(view: ClusterView, work: Work) -> t.Iterator[Tally]:
+    """Yield the leader's results. A failed item counts with each of its attempts."""
     for kind, items in work.types.items():
         for result in items["results"]:
-            if (result["error"] or "").startswith(f"{kind}_disabled:"):
-                # The node returns work that it may not do, so the loss only counts for the type.
-                yield _single(kind, "", "", result["ended_at"], result["error"])
-            elif kind == "training":
-                yield from _queued_training(result, work)
-            elif (kind, result["error"]) != _SKIPPED_TOURNAMENT:
-                yield _single(kind, result["node"], "", result["ended_at"], result["error"])
+            new = result["failures"] - view.earlier["retried"].get(result["item"], 0)
+            if new > 0 or not result["is_retried"]:
+                for tally in _queued(kind, result, work):
+                    yield {**tally, "count": max(1, new)}
+
+
+def _queued(kind: str, result: Result, work: Work) -> t.Iterator[Tally]:
+    if (result["error"] or "").startswith(f"{kind}_disabled:"):
+        # The node returns work that it may not do, so the loss only counts for the type, once no other has taken it.
+        yield from () if result["is_retried"] else [_single(kind, "", "", result["ended_at"], result["error"])]
+    elif kind == "training":
+        yield from _queued_training(result, work)
+    elif (kind, result["error"]) != _SKIPPED_TOURNAMENT:
+        yield _single(kind, result["node"], "", result["ended_at"], result["error"])
 
 
 def _queued_training(result: Result, work: Work) -> t.Iterator[Tally]:

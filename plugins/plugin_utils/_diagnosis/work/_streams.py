@@ -20,7 +20,7 @@ from .._activity import Tally
 from .._view import ClusterView
 from . import _logs, _queue, _shares, _trainings
 from ._shares import Share
-from ._workers import Work
+from ._workers import Work, work_of
 
 SHOWN_NAMES = 3
 
@@ -109,6 +109,16 @@ def _evaluate(results: _Unexplained, view: ClusterView, work: Work) -> t.Iterato
         # A fault of the whole type may show on one node first.
         if share := results.take_if_failing(stream, tallies, at_once=False):
             yield _finding("WORK_STUCK.fails_on_node", stream, share, view, work)
+
+
+def failed_items(view: ClusterView) -> t.Iterator[Finding]:
+    """Report the error of a board whose last training has failed in all its attempts, while no stream fails for it."""
+    work = work_of(view)
+    for stream, tallies in _Unexplained(view, work).streams(_board_of) if work.queue else ():
+        recent = [tally for tally in tallies if work.now - tally["last_at"] < _shares.LONG_PERIODS[0]]
+        share = _shares.since_last_success(recent)
+        if share.failed >= _shares.MIN_FAILURES and not any(tally["stream"] for tally in share.failures):
+            yield _finding("WORK_STUCK.item_failed", stream, share, view, work)[1]
 
 
 def _board_of(tally: Tally) -> Stream | None:

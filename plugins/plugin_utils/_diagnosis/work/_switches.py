@@ -16,7 +16,7 @@ from ..._findings._findings import Finding
 from ..._observation import _features, _work_switches
 from .. import _mac_commands
 from .._view import ClusterView
-from ._workers import Work, disabled_work, takes_work, work_of
+from ._workers import Work, can_do, disabled_work, takes_work, work_of
 
 
 def find(view: ClusterView) -> t.Iterator[Finding]:
@@ -31,14 +31,14 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
         if wrong:
             evidence = [f"{name} is {'off' if usual else 'on'}" for name in wrong]
             yield _findings.make("NO_WORK.mac_switch", work.leader, evidence, first=_mac_commands.restart(work.leader))
-    players = [name for name in workers if "selfplay" not in disabled_work(hosts[name])]
+    players = [name for name in workers if _may(view, "selfplay", name)]
     unset = [
         name
         for name in players
         if settings.get(name, usual) is None
         and not (work.starts_selfplay(name) or SELFPLAY_SWITCH in _work_switches.of(work.nodes[name]))
     ]
-    may_train = any("training" not in disabled_work(hosts[name]) for name in workers)
+    may_train = any(_may(view, "training", name) for name in workers)
     is_undecided = may_train and settings.get(work.leader, usual) is None
     lacks_training = is_undecided and leaders is not None and not leaders.get(TRAINING_SWITCH)
     evidence = [f"{SELFPLAY_SWITCH} is not set on {_text.join_names(unset, 3)}"] if unset else []
@@ -54,6 +54,10 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
                 f"{effect}, and so is training" if where else "starts no work: self-play and training are switched off"
             )
         yield _findings.make("NO_WORK.switched_off", None, evidence, {"effect": effect})
+
+
+def _may(view: ClusterView, kind: str, name: str) -> bool:
+    return kind not in disabled_work(view.cluster["hosts"][name]) and can_do(view.observed[name], kind)
 
 
 def _switches_of_leader(view: ClusterView, work: Work) -> t.Mapping[str, str] | None:

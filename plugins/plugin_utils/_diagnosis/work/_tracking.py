@@ -40,6 +40,7 @@ def with_activity(view: ClusterView) -> ClusterView:
         "idle": _jobs.idle_periods(view, work),
         "worked_at": _jobs.last_work(view, work),
         "unused": _jobs.unused_periods(view, work),
+        "retried": _results.retried_items(view, work),
         "queue_full": _queue.full_period(view, work),
     }
     activity["models"] = _models.updated(view._replace(activity=activity), work)

@@ -21,7 +21,7 @@ from .._activity import Tally, Trainings
 from .._view import ClusterView
 from ..node import _gpus
 from . import _leaders_list, _logs, _queue
-from ._workers import Work, disabled_work, takes_work, work_of
+from ._workers import Work, can_do, disabled_work, takes_work, work_of
 
 #: A node alerts if it had room for a waiting training for this multiple of `p2p_idle_limit`, and finished none.
 WAIT_FACTOR = 6  # NO_WORK.no_training
@@ -39,7 +39,7 @@ def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
         evidence = ["no check has seen it finish a training"]
         if finished_at:
             evidence = [f"it has finished no training for {_text.format_duration(work.now - finished_at)}"]
-        if waited >= WAIT_FACTOR * work.limit and not _gets_no_work(view, name):
+        if waited >= WAIT_FACTOR * work.limit and not _gets_no_work(view, work, name):
             evidence.append(f"trainings have waited for {_text.format_duration(waited)} while it had room for one")
             logged = _logs.matching(node["journal"]["errors"], "training", node["time"])
             evidence += _logs.refusals(view, work, [name]) or logged.evidence
@@ -48,10 +48,10 @@ def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
             yield name, _findings.make("NO_WORK.no_training", name, evidence, names, first=show_log)
 
 
-def _gets_no_work(view: ClusterView, name: str) -> bool:
+def _gets_no_work(view: ClusterView, work: Work, name: str) -> bool:
     """Return whether another finding already reports that the node gets no work at all."""
     causes = (failure["cause"] for failure in view.earlier["failures"].values() if failure["node"] == name)
-    return "work" in map(OUTCOME_OF.get, causes) or bool(_leaders_list.pending_change(view, name))
+    return "work" in map(OUTCOME_OF.get, causes) or _leaders_list.is_refused(view, work, name)
 
 
 def has_ended(view: ClusterView, _work: Work, name: str, since: float) -> bool:
@@ -86,7 +86,7 @@ def updated(view: ClusterView, work: Work) -> dict[str, Trainings]:
     result = {name: known for name, known in view.earlier["trainings"].items() if name in view.members}
     for name, node in work.nodes.items():
         host = view.cluster["hosts"][name]
-        if "training" in disabled_work(host) or not takes_work(node, host):
+        if "training" in disabled_work(host) or not (takes_work(node, host) and can_do(node, "training")):
             result.pop(name, None)
         elif name in result or has_ready_gpu(view, name):
             result[name] = _extended(result.get(name), view, work, name)

@@ -10,7 +10,7 @@ from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, Wo
 from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import SELFPLAY_SWITCH, is_switched_on
 from ..._base._host import Host
-from ..._observation import _features, _running_work, _work_switches
+from ..._observation import _features, _running_work, _version_text, _work_switches
 from ..._observation._facts import Observations, has_code, has_no_job, has_only_selfplay
 from .._view import ClusterView
 from ..node import _gpus
@@ -30,6 +30,8 @@ class Work(t.NamedTuple):
     is_halted: bool
     # This is `p2p_idle_limit`. It is infinite if the cluster is idle on purpose.
     limit: float
+    # The version text that workers need, or None if the leader demands none or has not reported its own.
+    leaders_version: str | None = None
 
     @property
     def types(self) -> t.Mapping[str, WorkType]:
@@ -59,10 +61,18 @@ class Work(t.NamedTuple):
         """Return whether a node does work that its job counts lack, such as a gauntlet or a job in tmux."""
         return _running_work.has_uncounted_work(self.nodes[name], [self.queue] if self.queue else [])
 
+    def has_other_version(self, name: str) -> bool:
+        """Return whether the leader refuses a node's claims because of its version text."""
+        return self.leaders_version is not None and _version_text.of_process(self.nodes[name]) not in (
+            None,
+            self.leaders_version,
+        )
+
     def starts_selfplay(self, name: str) -> bool:
         """Return whether a node starts and claims self-play. Otherwise, its GPU is idle between trainings."""
         node = self.nodes[name]
-        return not _features.of(node).has_work_switches or is_switched_on(_work_switches.of(node).get(SELFPLAY_SWITCH))
+        is_on = not _features.of(node).has_work_switches or is_switched_on(_work_switches.of(node).get(SELFPLAY_SWITCH))
+        return is_on and can_do(node, "selfplay")
 
     def runs_gauntlet(self) -> bool:
         """Return whether a node reports a gauntlet. After an hour, the leader lists the item of one as waiting."""
@@ -84,6 +94,7 @@ def work_of(view: ClusterView) -> Work:
     halted = {name for name, node in connected.items() if node["halted"]}
     workers = {name for name, node in connected.items() if takes_work(node, view.cluster["hosts"][name])}
     is_halted = leader in halted or bool(halted and workers <= halted)
+    features = _features.of_nodes([leader or ""], view.observed)[leader or ""]
     return Work(
         # The median ignores a node with a wrong clock.
         now=statistics.median_low([node["time"] for node in view.observed.values()] or [0.0]),
@@ -93,6 +104,7 @@ def work_of(view: ClusterView) -> Work:
         nodes={name: node for name, node in connected.items() if not (is_halted or name in halted)},
         is_halted=is_halted,
         limit=view.settings["p2p_idle_limit"] or float("inf"),
+        leaders_version=_version_text.reported(leader, view.observed) if features.requires_same_version else None,
     )
 
 
@@ -106,4 +118,13 @@ def takes_work(observation: Observation, host: Host) -> bool:
     """Return whether a node is meant to ask the leader for work."""
     view = observation["view"]
     is_worker = len(disabled_work(host)) < 2 and not (host["coordinator"] or "coordinator" in (host["role"] or ""))
-    return is_worker and not (view and (view["capabilities"] == [] or view["role"] == "leader"))
+    capabilities = view["capabilities"] if view else None
+    is_overridden = observation["orchestrator"]["role_override"] and not can_do(observation, "training", "selfplay")
+    return is_worker and not (capabilities == [] or is_overridden or (view and view["role"] == "leader"))
+
+
+def can_do(observation: Observation, *kinds: str) -> bool:
+    """Return whether a node may do one of these kinds of work. Today's RingRift reports that, whatever decides it."""
+    capabilities = observation["view"]["capabilities"] if observation["view"] else None
+    is_known = capabilities is not None and _features.of(observation).reports_its_work
+    return not (is_known and set(kinds).isdisjoint(capabilities or ()))

@@ -11,6 +11,7 @@ from ..._base import _changes, _text
 from ..._base._task_results import ConfigResult
 from ..._diagnosis._types import Diagnosis
 from ..._diagnosis.node import _crashes
+from ..._diagnosis.work._workers import disabled_work
 from ..._findings import _catalogue
 from ..._node_files._desired_state import DesiredNode
 from ..._observation import _facts
@@ -184,8 +185,7 @@ def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagno
     """Return the leader if it would refuse a node work, because it reads the hosts file only once per process."""
     hosts = survey.cluster["hosts"]
     enables_work = any(
-        edit.get("training_enabled") and hosts[name]["training_enabled"] is False
-        for name, edit in desired.edits.items()
+        edit.get("training_enabled") and disabled_work(hosts[name]) for name, edit in desired.edits.items()
     )
     is_refusing = any(finding["cause_name"] == "NO_WORK.refused" for finding in diagnosis["findings"])
     if survey.inputs.final or desired.successor or not (enables_work or is_refusing):

@@ -52,6 +52,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         refused=refusals,
         protected_by_restart=desired.protected_by_restart,
         activity=inputs.activity,
+        update_age=inputs.update_age,
         autostart={name: node.settings["autostart"] for name, node in nodes.items()},
         local_logs=inputs.local_logs,
         open_ports=inputs.open_ports,
@@ -73,6 +74,7 @@ def _requested_by_file(name: str, survey: Survey, desired: DesiredCluster) -> li
     # A node that takes no work only reads its new role at its next start. Until then, its GPU is idle.
     view = observation["view"]
     idle_gpu = _gpu_roles.should_work(survey.cluster["hosts"][name]) and view is not None and view["capabilities"] == []
+    idle_gpu = idle_gpu and not observation["orchestrator"]["role_override"]
     # It would take the lead again after a reset, until it has restarted with the new file.
     must_step_down = desired.plan["nodes"][name]["steps_down"] and _leader_succession.prefers_itself(name, observation)
     return ["voters"] * new_voters + ["role"] * idle_gpu + ["leader"] * must_step_down

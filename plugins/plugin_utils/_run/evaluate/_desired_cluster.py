@@ -8,9 +8,12 @@ import typing as t
 
 from ..._base import _providers
 from ..._diagnosis import _cluster_state
+from ..._diagnosis.work._workers import takes_work
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings, _hosts_edit
+from ..._node_files import _checkout_update
 from ..._node_files._desired_state import DesiredNode
+from ..._node_files._types import CodeUpdate, NodeSettings
 from ..._observation import _failure_detector
 from ..._plan import _leader_succession, _plan, _raft, _voter_change
 from ..._plan._types import ClusterPlan
@@ -62,8 +65,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         settings_of,
         find_release,
         functools.partial(_installation.decide, survey),
-        inputs.updates if survey.task == "update" else None,
-        inputs.held,
+        functools.partial(_code_change, survey),
     )
     errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey, desired.nodes.values())]
     if errors:
@@ -85,6 +87,20 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         unprotected.keys(),
         _installation.awaits_peers(survey.members, desired.not_installed),
     )
+
+
+def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdate | None:
+    """Return the update of a node's checkout, or the repair that lets a worker get work."""
+    inputs, node = survey.inputs, survey.observations[name]
+    if survey.task == "update":
+        preview = inputs.observed[name].get("update_preview")
+        update = _checkout_update.code_update(settings, node, inputs.updates, preview, survey.leaders_version)
+        return None if name in inputs.held else update
+    # A node that starts anyway gets it too, such as one that has just been installed.
+    is_refused = survey.versioned_leader and takes_work(node, survey.cluster["hosts"][name])
+    needs_text = is_refused or _failure_detector.is_down(node)
+    may_repair = not (survey.is_rollback or survey.repairs.is_partial or survey.task == "protect")
+    return _checkout_update.alignment(settings, node, survey.leaders_version) if needs_text and may_repair else None
 
 
 def _cluster_plan(survey: Survey) -> ClusterPlan:

@@ -6,12 +6,11 @@
 import functools
 import typing as t
 
-from ....module_utils._observation.schema import Observation, RemoteRevision
+from ....module_utils._observation.schema import Observation
 from ..._base import _text
 from ..._base._node_plan import NodePlan
 from ..._hosts_file._types import Cluster
 from ..._node_files import (
-    _checkout_update,
     _desired_state,
     _firewall,
     _image_supervisord,
@@ -21,7 +20,7 @@ from ..._node_files import (
     _requested_options,
 )
 from ..._node_files._source_tree import PackedRelease, SourceError
-from ..._node_files._types import AllowedSources, NodeSettings, ProviderPathUsage
+from ..._node_files._types import AllowedSources, CodeUpdate, NodeSettings, ProviderPathUsage
 from ..._observation import _facts
 from ..._plan._types import ClusterPlan
 from . import _installation
@@ -57,14 +56,9 @@ def desired_nodes(
     settings_of: SettingsReader,
     find_release: ReleaseFinder,
     decide_installation: t.Callable[[str, NodeSettings], _installation.Decision],
-    updates: t.Mapping[str, RemoteRevision] | None = None,
-    held: t.Container[str] = (),
+    decide_code: t.Callable[[str, NodeSettings], CodeUpdate | None] = lambda _name, _settings: None,
 ) -> DesiredNodes:
-    """Return the desired state of each observed node.
-
-    `updates` has the revisions for checkouts, from `_checkout_update.agreed_revisions`, and is None unless the task is
-    an update. The `held` nodes keep their code.
-    """
+    """Return the desired state of each observed node. `decide_code` returns how its checkout changes."""
     desired = DesiredNodes({}, {}, {}, [])
     nodes_by_error: dict[str, list[str]] = {}
     paths = _original_startup.paths_in_use(cluster["hosts"], observations)
@@ -96,8 +90,7 @@ def desired_nodes(
             settings["unmet"] = _requested_options.unmet_options(
                 _node_settings.changed_options(variables), settings, observation
             )
-            if updates is not None and name not in held:
-                settings["update_to"] = _checkout_update.code_update(settings, observation, updates)
+            settings["update_to"] = decide_code(name, settings)
             if settings["firewall"]:
                 settings["allowed"] = allowed(*settings["firewall_sources"])
             settings["neighbours"] = paths.get(host["provider"], ProviderPathUsage())

@@ -8,7 +8,7 @@ import typing as t
 from ..._base._command import required_step
 from ..._base._settings import Settings
 from ..._diagnosis._types import summarize
-from ..._report._run_types import RunPlan
+from ..._report._run_types import OptionalPart, RunPlan
 from ..inputs import _tags
 from . import (
     _chosen_work,
@@ -18,11 +18,14 @@ from . import (
     _leader_forecast,
     _protect,
     _run_plan,
+    _update_check,
     _work_limits,
 )
 from ._desired_cluster import desired_cluster
 from ._desired_nodes import ReleaseFinder, SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
+
+_UPDATE_KEYS = ("commits", "branch", "update")
 
 
 def evaluate(
@@ -45,14 +48,16 @@ def evaluate(
     facts = survey(text, source, settings, scope, inputs)
     run_plan = _plan_run(facts, settings_of, find_release)
     if "commits" in run_plan and not (inputs.final or facts.is_rollback):
-        trial, commits = _commit_trial.plan(facts, run_plan), run_plan["commits"]
+        trial = _commit_trial.plan(facts, run_plan)
+        whole = t.cast(OptionalPart, {key: value for key, value in run_plan.items() if key in _UPDATE_KEYS})
         if trial["held"]:
             # These nodes still get their repairs.
             run_plan = _plan_run(facts._replace(inputs=inputs._replace(held=trial["held"])), settings_of, find_release)
         pulled = run_plan.get("trial", {})
         trial["after_worker"] += pulled.get("after_worker", [])
         trial["held"].update(pulled.get("held", {}))
-        run_plan = {**run_plan, "trial": trial, "commits": commits}
+        # These parts are about all nodes, including the ones that are held back.
+        run_plan = {**run_plan, **whole, "trial": trial}
     if selected is not None:
         run_plan["selected"] = list(selected)
     if not (run_plan.get("refusals") and (inputs.request.gone or inputs.request.leader)):
@@ -105,6 +110,8 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     run_plan["required_step"] = next(steps, fallback or trial_step)
     if chosen.trial.after_worker or chosen.trial.held:
         run_plan["trial"] = {"after_worker": list(chosen.trial.after_worker), "held": dict(chosen.trial.held)}
+    if facts.task == "update" and not facts.inputs.final:
+        run_plan["update"] = _update_check.plan(facts, desired.nodes, run_plan)
     refusals += [refusal.reason for refusal in unsafe]
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"

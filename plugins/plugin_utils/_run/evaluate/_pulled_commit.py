@@ -50,7 +50,8 @@ def plan(survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Ite
 
     The `proven` commits have worked before, and need none.
     """
-    moved = [name for name in restarted if has_moved(nodes[name].observation) and not nodes[name].update_due]
+    updated = {name for name in restarted if nodes[name].update_due and nodes[name].requested_commit()}
+    moved = [name for name in restarted if has_moved(nodes[name].observation) and name not in updated]
     # Without a soak, the operator has asked for no trial.
     commits = {str(nodes[name].software["revision"]) for name in moved if survey.settings["p2p_soak"]}
     trial = Trial()

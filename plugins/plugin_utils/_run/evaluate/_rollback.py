@@ -24,6 +24,7 @@ from ._node_work import are_files_unused
 
 # Selects all runs, because every run ID sorts after it.
 ALL_RUNS = "0"
+_REPAIR = "repair or change of settings"
 # The disabled watchdogs of each node.
 Watchdogs = t.Mapping[str, t.Sequence[DisabledWatchdog]]
 
@@ -161,6 +162,19 @@ def without_other_clusters(
     return runs
 
 
+def with_repairs_apart(past_runs: t.Sequence[ChangingRun]) -> list[ChangingRun]:
+    """List an update's corrections of the hosts file as a run just before it, as nodes do with their files."""
+    runs = []
+    for run in past_runs:
+        if not run["commit"]:
+            runs.append(run)
+            continue
+        runs.append(ChangingRun({**run, "hosts_file": None, "repairs": []}))
+        if run["hosts_file"]:
+            runs.append(ChangingRun({**run, "id": run["id"][:-1], "nodes": [], "commit": "", "kind": _REPAIR}))
+    return runs
+
+
 def restored_on_controller(run_plan: RunPlan, final_digest: str | None, check_mode: bool) -> dict[str, list[str]]:
     """Return the report's entry for the operator's hosts file, if the rollback has restored it or would."""
     has_changed = check_mode or final_digest not in (None, "", run_plan["digest"])
@@ -169,9 +183,12 @@ def restored_on_controller(run_plan: RunPlan, final_digest: str | None, check_mo
 
 def kind_of_run(run_plan: RunPlan) -> str:
     """Return what a run of `stabilize` is for, so that a later rollback can describe it."""
-    if any(work.get("fetches") or work.get("installs") for work in run_plan["nodes"].values()):
+    # A repair may also prepare a checkout, but requests no commit.
+    if any(
+        (work.get("fetches") and "commits" in run_plan) or work.get("installs") for work in run_plan["nodes"].values()
+    ):
         return "update"
-    return "change of leader" if run_plan["successor"] else "repair or change of settings"
+    return "change of leader" if run_plan["successor"] else _REPAIR
 
 
 def _nodes_of(

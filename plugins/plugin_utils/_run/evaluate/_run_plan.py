@@ -13,7 +13,8 @@ from ..._diagnosis import _cluster_state
 from ..._diagnosis._types import Diagnosis, no_work, summarize
 from ..._findings._catalogue import Trait
 from ..._node_files import _firewall, _pending
-from ..._observation import _facts, _failure_detector, _status, _work_switches
+from ..._node_files._types import CodeUpdate
+from ..._observation import _facts, _failure_detector, _status, _version_text, _work_switches
 from ..._plan import _raft, _wave_order
 from ..._report._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from ..._report._types import SavedPlan
@@ -41,9 +42,15 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         chosen.hosts_files,
         survey.is_leader_edited,
     )
-    for work in node_work.values():
-        if work["back"] and survey.retained:
-            work["back"]["retain"] = survey.retained
+    branch = _common_branch(survey, chosen)
+    for target in filter(None, (work["back"] for work in node_work.values())):
+        if survey.retained:
+            target["retain"] = survey.retained
+        if "revision" in target and branch:
+            target["branch"] = branch
+        if "revision" in target and survey.request.keeps_repairs:
+            # The node must take its records apart exactly as in its preview.
+            target.update({"retain": [*survey.retained, "repairs"], "run": survey.request.run or target["run"]})
     if survey.older_file:
         node_work = {name: _node_work.without_hosts_file(work, nodes[name]) for name, work in node_work.items()}
     is_edited = any(file_changes.values()) or survey.inputs.recovering or (survey.mac_move and survey.is_leader_edited)
@@ -81,8 +88,28 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         "nodes": node_work,
         "expects_leader": restores_leader and not leadership["moves_leader"],
     }
+    if branch:
+        run_plan["branch"] = branch
     run_plan = _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
     return _with_mac_handover(run_plan, survey, chosen)
+
+
+def _requested_updates(chosen: ChosenWork) -> dict[str, CodeUpdate]:
+    updates = {name: node.settings["update_to"] for name, node in chosen.nodes.items()}
+    return {name: update for name, update in updates.items() if update and not update["is_repair"]}
+
+
+def _common_branch(survey: Survey, chosen: ChosenWork) -> str | None:
+    """Return the branch that the leader is on after an update or a rollback, if the workers need the same one."""
+    if survey.leaders_version is None:
+        return None
+    if not survey.is_rollback:
+        return next((update["branch"] for update in _requested_updates(chosen).values()), None)
+    for name in survey.leaders & set(chosen.work.restart):
+        restores = chosen.previews[name].get("restores")
+        if restores and restores.get("revision"):
+            return restores.get("branch") or _version_text.DETACHED
+    return survey.leaders_version.branch
 
 
 def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> OptionalPart:
@@ -90,13 +117,14 @@ def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) 
     part: OptionalPart = {"autostart": _work_switches.for_unmanaged(settings)}
     if installations := {name: item.installation for name, item in desired.not_installed.items() if item.installation}:
         part["installations"] = installations
+    part["requirements"] = next((list(node.settings["requirements_files"]) for node in chosen.nodes.values()), [])
     if survey.is_rollback:
         part["second_leaders"] = chosen.second_leaders
         part["hosts_copies"] = chosen.hosts_files if chosen.copies_hosts_files else {}
     state = chosen.diagnosis["state"]
     if not survey.inputs.recovering and state["leader"] in state["missing"]:
         part["leader_is_missing"] = True
-    updates = {name: update for name, node in chosen.nodes.items() if (update := node.settings["update_to"])}
+    updates = _requested_updates(chosen)
     if updates:
         part["commits"] = {name: update["revision"] or "" for name, update in updates.items()}
     if fetch := _model_fetch.plan(survey, chosen.diagnosis):

@@ -23,7 +23,8 @@ from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings, _spelling
 from ..._hosts_file._hosts_edit import Edits
 from ..._hosts_file._types import Cluster
-from ..._observation import _facts, _failure_detector
+from ..._observation import _facts, _failure_detector, _features, _version_text
+from ..._observation._version_text import VersionText
 from ..._plan import _tailscale_addresses, _tailscale_only
 from ..._report._run_types import HostsFilePart
 from ..inputs import _inputs, _pause, _tags
@@ -81,6 +82,8 @@ class EvaluationInputs(t.NamedTuple):
     local_logs: t.Mapping[str, LocalLog] = {}
     # The public addresses at which the controller could send commands without a token, by node.
     open_ports: t.Mapping[str, str] = {}
+    # For how many seconds an update or a rollback has been running, in this process or another one.
+    update_age: float | None = None
     # The Mac that is the controller, if the run may restart it for `p2p_leader`.
     controller_mac: str | None = None
     # The limit has only that Mac, so the run changes no other nodes than `p2p_leader` needs.
@@ -125,6 +128,10 @@ class Survey(t.NamedTuple):
     # The preferred leader in the operator's file, without `p2p_leader`.
     former_preference: str | None
     mac_move: _leader_change.MacMove | None
+    # The nodes that the update takes from the earlier RingRift to today's.
+    upgraded: list[str]
+    # The leader's version text, if workers need it now or after the update.
+    leaders_version: VersionText | None
     # Why the whole run is refused, and the validation errors of `p2p_maintenance`.
     refusals: list[str]
     errors: list[str]
@@ -139,6 +146,12 @@ class Survey(t.NamedTuple):
         """Return the task for the managed nodes. With a Mac alone, they keep their code and their processes."""
         task = self.request.task
         return "stabilize" if self.inputs.only_macs and task in ("update", "restart") else task
+
+    @property
+    def versioned_leader(self) -> str | None:
+        """Return the only leader, if it has reported a version text that workers need."""
+        name = next(iter(self.leaders)) if len(self.leaders) == 1 else None
+        return name if self.leaders_version and _version_text.reported(name, self.observations) else None
 
     @property
     def is_uninstall(self) -> bool:
@@ -216,7 +229,9 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     reached = {name: item for name, item in observations.items() if name in is_member and name not in skipped}
     learned_addresses = _tailscale_addresses.missing_address_edits(cluster["hosts"], reached)
     cluster["hosts"] = _tailscale_addresses.with_addresses(cluster["hosts"], learned_addresses)
-    cluster = _tailscale_only.applied(cluster, reached)
+    upgraded = _upgraded_nodes(inputs, reached)
+    cluster = _tailscale_only.applied(cluster, reached, upgraded)
+    needs_version = upgraded or _features.of_cluster(reached).requires_same_version
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
     in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)
     unobserved = is_member.difference(observations, invalid, same_machine)
@@ -253,9 +268,32 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         is_leader_edited=_leader_change.changes_preference(cluster["preferred_leader"], observations),
         former_preference=former_preference,
         mac_move=_mac_move(inputs, cluster, observations, leaders) if may_move else None,
+        upgraded=upgraded,
+        leaders_version=_leaders_version(inputs, cluster, reached, leaders) if needs_version else None,
         refusals=refusals,
         errors=errors,
     )
+
+
+def _upgraded_nodes(inputs: EvaluationInputs, observations: _facts.Observations) -> list[str]:
+    previews = filter(None, (result.get("update_preview") for result in inputs.observed.values()))
+    commits = {remote["revision"] for remote in inputs.updates.values()}
+    if inputs.only_macs or not any(item["has_access_policy"] and item["revision"] in commits for item in previews):
+        return []
+    return [
+        name for name, node in observations.items() if _facts.has_code(node) and _features.of(node) != _features.TODAY
+    ]
+
+
+def _leaders_version(
+    inputs: EvaluationInputs, cluster: Cluster, observations: _facts.Observations, leaders: frozenset[str]
+) -> VersionText | None:
+    """Return the leader's version text. Without a response, it is that of its next start, or the usual one."""
+    name = next(iter(leaders)) if len(leaders) == 1 else cluster["preferred_leader"] or ""
+    text = _version_text.reported(name, observations)
+    text = text or (observations[name]["orchestrator"]["version"] if name in observations else None)
+    text = text or (inputs.local_logs[name].next_version if name in inputs.local_logs else None)
+    return _version_text.parse(text) if text else _version_text.of_most_checkouts(observations)
 
 
 def _with_leader_of_nodes(text: bytes, source: str, observations: _facts.Observations) -> bytes:

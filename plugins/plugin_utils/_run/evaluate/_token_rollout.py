@@ -30,7 +30,7 @@ def blocked_nodes(
     A node may get the token that the leader and most other nodes use, or one that all nodes get in this run.
     `configured` has the nodes that get files, and `certain_restarts` those whose restart no job can prevent.
     """
-    desired = {name: _desired_token(node) for name, node in configured.items()}
+    desired = {name: desired_token(node) for name, node in configured.items()}
     stopped = {name for name, observation in observations.items() if _failure_detector.is_down(observation)}
     in_use, blocked = _tokens.tokens_in_use(observations, stopped), {}
     for token in {token for token in desired.values() if token}:
@@ -76,7 +76,7 @@ def _needs_managed_variable(observation: Observation) -> bool:
     return path == _paths.FORMER_TOKEN or (path == _paths.TOKEN and not _features.of(observation).requires_token)
 
 
-def _desired_token(node: DesiredNode) -> str | None:
+def desired_token(node: DesiredNode) -> str | None:
     """Return the fingerprint of the token that the operator's settings give a node, or None if they give it none."""
     settings = node.settings
     argument = invocation.parse_options([str(word) for word in settings["extra_args"]])["auth_token"]

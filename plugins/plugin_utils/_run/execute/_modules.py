@@ -84,6 +84,7 @@ class ConfigArguments(t.TypedDict, total=False):
     run: str | None
     hosts_file: HostsFileRequest | None
     retain: list[Retained]
+    branch: str | None
 
 
 class WatchdogsArguments(t.TypedDict, total=False):

@@ -135,6 +135,7 @@ class NodeRestart(NodeSteps):
             "run": run,
             "hosts_file": hosts_file,
             "retain": rollback.get("retain", []),
+            "branch": rollback.get("branch"),
         }
         if rollback["as_before"] and not rollback["files_only"]:
             # The rollback may remove the service itself, so the files change between the stop and the start.
@@ -147,6 +148,7 @@ class NodeRestart(NodeSteps):
                 "run": run,
                 "hosts_file": hosts_file,
                 "retain": target["retain"],
+                "branch": target["branch"],
             }
         )
         if self.expects_jobs and not self.check_mode and not self._becomes_free(self.call(restore, preview=True)):

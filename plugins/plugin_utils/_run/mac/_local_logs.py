@@ -12,6 +12,8 @@ import typing as t
 
 from ....module_utils._node import command
 from ....module_utils._observation.orchestrator_log import LOG_BYTES
+from ....module_utils._release.checkout import Checkout
+from ....module_utils._release.layout import ReleaseError
 from ....module_utils._ringrift.layout import USUAL_LOGS
 from ....module_utils._starts import invocation
 from ..._diagnosis._leader_log import UNKNOWN_NODE, LocalLog
@@ -34,13 +36,22 @@ def read(home: str) -> dict[str, LocalLog]:
     logs, watchdogs = {}, _local_agents.read(home, _local_agents.WATCHDOG)[0]
     for node, node_paths in paths.items():
         own = [agent for agent in agents if agent.node == node]
+        is_running = _is_running(node)
         logs[node] = _read_in_time(list(dict.fromkeys(node_paths)))._replace(
-            is_running=_is_running(node),
+            is_running=is_running,
+            next_version=None if is_running else _next_version(own[0].service_folder),
             environments=[agent.environment for agent in own],
             switches={name: value for agent in own for name, value in _local_agents.work_switches(agent).items()},
             self_updates=[place for agent in (*own, *watchdogs) for place in _local_agents.self_updates(agent)],
         )
     return {**logs, UNKNOWN_NODE: LocalLog(error=error)} if error else logs
+
+
+def _next_version(folder: str) -> str | None:
+    try:
+        return Checkout(folder).version_text()
+    except ReleaseError:
+        return None
 
 
 def _is_running(node: str) -> bool | None:

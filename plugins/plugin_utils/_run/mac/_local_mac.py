@@ -18,11 +18,13 @@ from ....module_utils._service.busy import HarmedWork
 from ....module_utils._starts import invocation
 from ..._base import _resolver
 from ..._base._host import Host
+from ..._observation._version_text import DEFAULT_BRANCH as DEFAULT_BRANCH
 from . import _local_agents, _local_processes
 from ._local_agents import Agent
 
 GIT_TIMEOUT, REQUEST_TIMEOUT = 120.0, 10.0
-DEFAULT_BRANCH = "main"
+# The reflog has this for each move of the checkout that a run has made.
+REFLOG_ACTION = "ringrift.p2p"
 # Where the checkout is, compared with a commit. It is `unknown` until that commit has been fetched.
 Position = t.Literal["same", "behind", "ahead", "diverged", "unknown"]
 
@@ -43,6 +45,14 @@ class Checkout(t.NamedTuple):
     position: Position
     # When HEAD has last moved.
     moved_at: float = 0.0
+    # A remote has all its commits, and a run has made its last move.
+    is_pushed: bool = False
+    is_where_run_left_it: bool = False
+
+    @property
+    def may_go_back(self) -> bool:
+        """Whether a run may take commits off its branch. They stay in the remote's."""
+        return self.is_pushed and self.is_where_run_left_it and not self.has_edits
 
 
 class LocalMac(t.NamedTuple):
@@ -59,6 +69,9 @@ class LocalMac(t.NamedTuple):
     checkout: Checkout | None
     # The checkout's other programs that have started before it got its commit.
     outdated_programs: t.Sequence[str] = ()
+    # What else it lacks to run the commit, and the command that installs the packages among that.
+    needs: t.Sequence[str] = ()
+    install: str = ""
 
 
 def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
@@ -171,7 +184,12 @@ def request(agent: Agent, default_port: int, route: t.Callable[[str, float], htt
 def git(folder: str, *arguments: str) -> str:
     """Run git, and return its output. Raises OSError."""
     # Without the optional locks, `status` does not write the index.
-    environment = {**os.environ, "GIT_TERMINAL_PROMPT": "0", "GIT_OPTIONAL_LOCKS": "0"}
+    environment = {
+        **os.environ,
+        "GIT_TERMINAL_PROMPT": "0",
+        "GIT_OPTIONAL_LOCKS": "0",
+        "GIT_REFLOG_ACTION": REFLOG_ACTION,
+    }
     result = command.run(["git", "-C", folder, *arguments], GIT_TIMEOUT, environment=environment)
     if result.status:
         raise OSError(f"`git {arguments[0]}` failed in {folder}: {secrets.mask_text(' '.join(result.errors.split()))}")
@@ -196,4 +214,6 @@ def read_checkout(folder: str, commit: str, revision: str) -> Checkout:
         bool(git(folder, "status", "--porcelain", "--untracked-files=no")),
         position,
         os.path.getmtime(reflog) if os.path.exists(reflog) else 0.0,
+        not git(folder, "rev-list", "--max-count=1", "HEAD", "--not", "--remotes"),
+        git(folder, "log", "-1", "--walk-reflogs", "--format=%gs", "HEAD").startswith(REFLOG_ACTION),
     )

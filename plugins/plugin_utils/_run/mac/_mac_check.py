@@ -16,17 +16,23 @@ from .._state import RunState
 from ..evaluate import _waves
 from ..evaluate._survey import Survey
 from ..inputs import _invocation, _tags, _task_context
-from . import _local_mac, _mac_plan
+from . import _local_mac, _mac_needs, _mac_plan
 
 
 def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
-    """Return whether the run may change a Mac. Nobody watches the runs that a long wait for jobs starts."""
+    """Return whether the run may change a Mac.
+
+    Nobody watches the runs that a long wait for jobs starts. They only restart it if updated workers would be idle.
+    """
+    first_plan = state.plan if is_final else run_plan
     is_task = state.request.task in MAC_TASKS or _requests_leader(state)
+    if state.request.task == "rollback":
+        is_task = bool(_mac_plan.restored_commits(first_plan))
     if _only_repairs(state) and not state.only_diagnoses:
         # An idle run does not spend time on the Mac.
-        first_plan = state.plan if is_final else run_plan
         is_task = _mac_plan.may_need_repair(run_plan, first_plan) or _mac_plan.may_need_repair(run_plan, run_plan)
-    return is_task and not state.continues and bool(state.setup["heard"])
+    is_allowed = not state.continues or (state.request.task == "update" and "branch" in first_plan)
+    return is_task and is_allowed and bool(state.setup["heard"])
 
 
 def _only_repairs(state: RunState) -> bool:
@@ -58,26 +64,33 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
         return run_plan
     request, earlier = _request(survey, state, limit), None
     if survey.inputs.final:
-        waiting = [*_waves.skipped_for_jobs(state), *_waves.held_nodes(state)]
+        busy, held = list(_waves.skipped_for_jobs(state)), list(_waves.held_nodes(state))
         changes_workers = bool(state.plan.get("changes_workers")) and not state.mac_restart.get("changed")
-        earlier = _mac_plan.Earlier(state.plan, waiting, changes_workers)
+        earlier = _mac_plan.Earlier(state.plan, busy, held, changes_workers)
     else:
         run_plan = {**run_plan, "changes_workers": _mac_plan.changes_workers(survey, run_plan)}
     has_new_workers = earlier.changes_workers if earlier else run_plan["changes_workers"]
-    commit = _mac_plan.commit_of_nodes(survey, earlier.plan if earlier else run_plan)
+    first_plan = earlier.plan if earlier else run_plan
+    commit, revision = _mac_plan.commit_of_nodes(survey, first_plan), _mac_plan.revision(survey, first_plan)
+    required: list[str] = run_plan["update"]["required"] if "update" in run_plan else []
     commit = "HEAD" if request.only_repairs else commit if request.task == "update" else None
     states: dict[str, _local_mac.LocalMac | MacObstacle] = {}
     for name in request.selected:
         try:
             host = survey.cluster["hosts"][name]
-            states[name] = _local_mac.observe(host, commit, _mac_plan.revision(survey))
+            mac = states[name] = _local_mac.observe(host, commit, revision)
+            is_checked = survey.leaders_version is not None or bool(
+                "update" in run_plan and run_plan["update"]["installs"]
+            )
+            if commit and is_checked and state.request.task == "update":
+                states[name] = _mac_needs.with_needs(mac, host, commit, revision, first_plan)
         except _local_mac.Elsewhere as exc:
             # Unless the limit asks for this Mac, a finding says what to run there.
-            if name in request.named or name == survey.inputs.controller_mac:
+            if name in request.named or name in (*required, survey.inputs.controller_mac):
                 states[name] = _mac_plan.elsewhere(name, str(exc))
         except OSError as exc:
             is_needed = request.only_repairs and name in survey.leaders and has_new_workers
-            if name in request.named or request.task == "update" or survey.mac_move or is_needed:
+            if name in request.named or state.request.task == "update" or survey.mac_move or is_needed:
                 states[name] = _mac_plan.obstacle(f"it could not be checked: {exc}")
     return _mac_plan.with_macs(run_plan, _mac_plan.plan(request, states, survey, run_plan, earlier), request, survey)
 
@@ -92,7 +105,7 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
         # `plan.yml` is a check, and plans nothing on a Mac.
         selected = [name for name in selected if name in saved_plan["nodes"]]
     return _mac_plan.MacRequest(
-        state.request.task,
+        "update" if state.request.task == "rollback" else state.request.task,
         selected,
         named=[name for name in selected if is_alone or (name in limit.split(",") and not only_repairs)],
         is_alone=is_alone,
@@ -101,26 +114,29 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
             (item["revision"] for item in survey.inputs.updates.values() if state.request.revision), None
         ),
         only_repairs=only_repairs,
+        rolls_back=state.request.task == "rollback",
     )
 
 
 def advises_update(run_plan: RunPlan) -> bool:
     """Return whether a finding advises to give a Mac the nodes' commit."""
-    return any(map(_is_update_advice, run_plan["before"]["findings"]))
+    return any(_advised_mac(finding, run_plan) for finding in run_plan["before"]["findings"])
 
 
-def _is_update_advice(finding: Finding) -> bool:
-    return finding["code"] == "REVISION_SKEW" and finding.get("first") == _mac_commands.update(str(finding["node"]))
+def _advised_mac(finding: Finding, run_plan: RunPlan) -> str | None:
+    """Return the Mac whose update is the first command of a finding."""
+    name = finding["node"] if finding["code"] == "REVISION_SKEW" else run_plan["before"]["state"]["leader"]
+    return name if name and finding.get("first") == _mac_commands.update(name) else None
 
 
 def with_checkout_advice(run_plan: RunPlan, survey: Survey) -> RunPlan:
     """Replace advice that this Mac would refuse, as after a rollback, with the step that has to come first."""
     findings, commit = [], _mac_plan.commit_of_nodes(survey, run_plan)
     for finding in run_plan["before"]["findings"]:
-        found, name = None, str(finding["node"])
+        found, name = None, _advised_mac(finding, run_plan)
         with contextlib.suppress(_local_mac.Elsewhere, OSError):
-            if commit and _is_update_advice(finding):
-                mac = _local_mac.observe(survey.cluster["hosts"][name], commit, _mac_plan.revision(survey))
+            if commit and name:
+                mac = _local_mac.observe(survey.cluster["hosts"][name], commit, _mac_plan.revision(survey, run_plan))
                 found = _mac_plan.checkout_obstacle(name, mac.checkout, commit) if mac.checkout else None
         if found and (step := found["step"]):
             remedy = f"{found['detail'][0].upper()}{found['detail'][1:]}. {step['advice']}."

@@ -4,8 +4,13 @@
 """Move the Mac's checkout, which is the operator's working copy, and test its code. Failures raise OSError."""
 
 import os
+import shutil
+import typing as t
 
 from ....module_utils._node import command, secrets
+from ....module_utils._release import installed
+from ....module_utils._release.checkout import Checkout as Repository
+from ....module_utils._release.layout import MissingPackages, ReleaseError
 from . import _local_mac
 from ._local_agents import LAUNCHD_PATH, Agent
 from ._local_mac import Checkout, git
@@ -31,7 +36,8 @@ os._exit(0)
 def fetched(folder: str, commit: str, revision: str) -> Checkout:
     """Return the checkout, after fetching `commit` if it lacks that."""
     checkout = _local_mac.read_checkout(folder, commit, revision)
-    if checkout.position != "unknown":
+    # A preview has downloaded the commit without moving the remote's branches, which show that it is pushed.
+    if checkout.position != "unknown" and not (checkout.position == "behind" and _is_unlisted(folder, commit)):
         return checkout
     git(folder, "fetch", "--quiet")
     checkout = _local_mac.read_checkout(folder, commit, revision)
@@ -40,13 +46,45 @@ def fetched(folder: str, commit: str, revision: str) -> Checkout:
     return checkout
 
 
+def _is_unlisted(folder: str, commit: str) -> bool:
+    return bool(git(folder, "rev-list", "--max-count=1", commit, "--not", "--remotes"))
+
+
+def download(folder: str, commit: str) -> None:
+    """Get the objects of a commit that the checkout lacks. No branch moves, not even one of the remote."""
+    if _local_mac.read_checkout(folder, commit, _local_mac.DEFAULT_BRANCH).position == "unknown":
+        git(folder, "fetch", "--quiet", "--dry-run")
+
+
+def missing_packages(agent: Agent, commit: str, requirements: t.Sequence[str]) -> MissingPackages | None:
+    """Return which packages a downloaded commit adds or changes that the agent's interpreter lacks."""
+    if agent.program is None:
+        return None
+    search_path = os.pathsep.join([agent.environment.get("PATH", ""), LAUNCHD_PATH])
+    program = os.path.join(agent.folder, agent.program[0]) if "/" in agent.program[0] else agent.program[0]
+    paths = installed.import_paths(agent.environment, agent.words, agent.folder, os.path.expanduser("~"))
+    try:
+        interpreter = shutil.which(program, path=search_path) or program
+        Repository(agent.service_folder).check_packages(commit, interpreter, requirements, paths, {})
+    except MissingPackages as exc:
+        return exc
+    except ReleaseError as exc:
+        raise OSError(str(exc)) from exc
+    return None
+
+
+def move_back(folder: str, commit: str) -> None:
+    """Move the branch to an earlier commit. Git refuses if that would lose an edit."""
+    git(folder, "reset", "--quiet", "--keep", commit)
+
+
 def fast_forward(folder: str, commit: str) -> None:
     """Move the branch to `commit`. Git refuses if that would overwrite a file, even an ignored one."""
     git(folder, "merge", "--quiet", "--ff-only", "--no-overwrite-ignore", "--no-autostash", commit)
 
 
-def undo_fast_forward(before: Checkout, commit: str) -> None:
-    """Move the branch back, unless the operator has committed or switched since. His edits are kept."""
+def undo_move(before: Checkout, commit: str) -> None:
+    """Move the branch to where it was, unless the operator has committed or switched since. His edits are kept."""
     now = _local_mac.read_checkout(before.folder, commit, before.requested_branch)
     if (now.head, now.branch) != (commit, before.branch):
         raise OSError(f"{before.folder} has changed since, so it was not moved back to {before.head[:7]}")

@@ -19,7 +19,7 @@ from ..._base._request import Playbook
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
 from ..._findings import _catalogue
-from ..._observation import _facts
+from ..._observation import _facts, _version_text
 from ..._report import _job_text, _request
 from ..._report._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..evaluate import _job_risks, _run_plan
@@ -52,6 +52,8 @@ class MacRequest(t.NamedTuple):
     typed_commit: str | None = None
     # The request is a plain repair. Nobody has asked for the Mac's restart, so that must not bring it other code.
     only_repairs: bool = False
+    # The task is the rollback of an update, which the Mac follows like an update.
+    rolls_back: bool = False
 
     @property
     def only_moves_leader(self) -> bool:
@@ -63,20 +65,32 @@ class Earlier(t.NamedTuple):
     """What has happened in the run so far."""
 
     plan: RunPlan
-    # The nodes that wait for jobs or for the trial of a commit.
-    waiting: t.Sequence[str]
+    # The nodes that wait for jobs, and those that wait for the trial of a commit.
+    busy: t.Sequence[str]
+    held: t.Sequence[str]
     # The run has given the leader a reason to read the hosts file again, and has not restarted it since.
     changes_workers: bool
 
 
-def revision(survey: Survey) -> str:
-    """Return the branch, tag or commit that the operator has requested."""
+def revision(survey: Survey, run_plan: RunPlan) -> str:
+    """Return the nodes' branch if the Mac needs the same one, or else the revision that the operator has requested."""
+    usual = _version_text.of_most_checkouts(survey.reached) if survey.leaders_version else None
+    branch = run_plan.get("branch") or (usual.branch if usual else None)
+    if branch and branch != _version_text.DETACHED:
+        return branch
     return next(iter(survey.inputs.updates), DEFAULT_BRANCH)
+
+
+def restored_commits(run_plan: RunPlan) -> list[str]:
+    """Return the commit of each node whose checkout a rollback moves."""
+    targets = filter(None, (work["back"] for work in run_plan["nodes"].values()))
+    return [target["revision"] for target in targets if "revision" in target]
 
 
 def commit_of_nodes(survey: Survey, run_plan: RunPlan) -> str | None:
     """Return the commit that the nodes get in this run, or else the one that most of them run."""
-    commits = collections.Counter(filter(None, run_plan.get("commits", {}).values() or _running_commits(survey)))
+    planned = run_plan.get("commits", {}).values() or restored_commits(run_plan)
+    commits = collections.Counter(filter(None, planned or _running_commits(survey)))
     return max(sorted(commits), key=commits.__getitem__, default=None)
 
 
@@ -136,26 +150,39 @@ def job_obstacle(name: str, jobs: t.Iterable[busy.HarmedWork], policy: busy.Busy
     return obstacle(f"a restart would kill its jobs ({_job_risks.describe(delaying)})", advice) if delaying else None
 
 
-def checkout_obstacle(name: str, checkout: Checkout, commit: str) -> MacObstacle | None:
-    """Return why a fast-forward can't bring the checkout to `commit`, or must not be tried."""
+def checkout_obstacle(
+    name: str, checkout: Checkout, commit: str, retry: Command | None = None, needs_branch: bool = False
+) -> MacObstacle | None:
+    """Return why a run must not bring the checkout to `commit`. The operator runs `retry` after his own step."""
     git, short = f"git -C {shlex.quote(checkout.folder)}", _request.short(commit)
-    if checkout.position == "same":
+    retry, head = retry or _mac_commands.update(name), _request.short(checkout.head)
+    has_branch = checkout.branch == checkout.requested_branch
+    if checkout.position == "same" and (has_branch or not needs_branch):
         return None
-    where = f"its checkout is on {_request.short(checkout.head)}, not on the nodes' {short}"
-    if checkout.position in ("ahead", "diverged"):
+    where = f"its checkout is on {head}" + ("" if checkout.position == "same" else f", not on the nodes' {short}")
+    is_ahead = checkout.position in ("ahead", "diverged")
+    if is_ahead and has_branch and not checkout.is_pushed:
         advice = (
-            f"To give the nodes its commits, push them and run `{_catalogue.UPDATE_ALL}`. To give {name} the nodes' "
-            f"code instead, run this, which keeps your branch, and then `{_mac_commands.update(name)}`"
+            f"To give the nodes its commits, push them and run `{_catalogue.UPDATE_ALL}`. Otherwise, move them from "
+            f"{checkout.branch} to a branch of your own, and then run `{retry}`. This lists them"
         )
-        command = Command(f"{git} switch --detach {short}", "changes")
-        return obstacle(f"{where}, and has commits that they lack", advice, command)
-    if checkout.branch != checkout.requested_branch:
+        command = Command(f"{git} log --oneline HEAD --not --remotes", "reads")
+        return obstacle(f"{where}, and has commits that are not pushed", advice, command)
+    if is_ahead and has_branch and not checkout.is_where_run_left_it:
+        advice = (
+            f"To give the nodes its commit, run `{_catalogue.UPDATE_ALL.with_variables(orchestrator_revision=head)}`. "
+            f"To give {name} the nodes' code instead, run this, and then `{retry}`. The remote keeps its commits"
+        )
+        return obstacle(
+            f"{where}, and has commits that they lack", advice, Command(f"{git} reset --keep {short}", "changes")
+        )
+    if not has_branch:
         current = f"the branch {checkout.branch}" if checkout.branch else "no branch"
-        advice = f"Switch the branch when your work allows it, and then run `{_mac_commands.update(name)}`"
+        advice = f"Switch the branch when your work allows it, and then run `{retry}`"
         command = Command(f"{git} switch {shlex.quote(checkout.requested_branch)}", "changes")
         return obstacle(f"{where}, and on {current} instead of {checkout.requested_branch}", advice, command)
     if checkout.has_edits:
-        advice = f"Stash or discard these edits, and then run `{_mac_commands.update(name)}`"
+        advice = f"Stash or discard these edits, and then run `{retry}`"
         return obstacle(f"{where}, and has uncommitted edits", advice, Command(f"{git} status", "reads"))
     return None
 
@@ -201,7 +228,8 @@ class _Decision:
             "led": self._leads(),
             "hands_over": self.hands_over,
             "commit": self.commit,
-            "revision": revision(self.survey),
+            "revision": revision(self.survey, self.earlier.plan if self.earlier else self.run_plan),
+            "install": mac.install if mac else "",
             "head": mac.checkout.head if mac and mac.checkout else None,
             "hosts_source": self.source,
             "autostart": self.run_plan.get("autostart"),
@@ -224,10 +252,20 @@ class _Decision:
                 return None
         elif self.request.only_moves_leader and not (self.moves or has_moved):
             return None
+        if self.request.rolls_back and not self._follows_rollback(mac):
+            return None
         reason = self._reason(mac)
         if not reason and (self.request.task == "setup" or self.request.only_repairs) and not has_moved:
             return None
         return self._plan(reason, mac, self._obstacle(mac) if reason else None)
+
+    def _follows_rollback(self, mac: LocalMac) -> bool:
+        """Return whether a rollback is about the Mac: a run has updated it, or the workers need its version."""
+        if self.earlier:
+            return self.name in self.earlier.plan.get("macs", {})
+        if mac.checkout is None or mac.checkout.position not in ("ahead", "diverged"):
+            return False
+        return mac.checkout.may_go_back or (self._leads() and self.survey.leaders_version is not None)
 
     def _reason(self, mac: LocalMac) -> str:
         """Return why the Mac has to restart, or an empty string."""
@@ -295,13 +333,26 @@ class _Decision:
         update = _catalogue.UPDATE_ALL.with_variables(orchestrator_revision=self.request.typed_commit)
         if self.request.is_alone and self.request.typed_commit not in (None, self.commit):
             return obstacle("it only gets the commit that the nodes run", "Update the nodes first", update)
-        waiting = self.earlier.waiting if self.earlier else _expected_to_wait(self.run_plan)
+        needs_version = self.survey.leaders_version is not None
+        is_before_nodes = not (self.earlier or self.request.is_alone or self.request.rolls_back)
+        retry = update if is_before_nodes and needs_version else None
+        found = checkout_obstacle(self.name, mac.checkout, self.commit, retry, needs_version and self._leads())
+        if mac.needs:
+            details = ". ".join([*mac.needs, *([found["detail"]] if found else [])])
+            found = obstacle(details, "Install the packages, then run this again", Command(mac.install, "changes"))
+            found = found if mac.install else obstacle(details)
+        if found and needs_version:
+            return found
+        # The updated workers would be idle while the leader waits for those that are busy.
+        waiting = self.earlier.held if self.earlier else list(self.run_plan.get("trial", {}).get("held", ()))
+        if not needs_version:
+            waiting = [*(self.earlier.busy if self.earlier else skipped_at_once(self.run_plan)), *waiting]
         if waiting:
             return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": None}
         is_tried = self.commit in _running_commits(self.survey) or not self.earlier and self.run_plan["waves"]
         if not is_tried:
             return {**obstacle("no node runs the commit yet"), "step": None}
-        return checkout_obstacle(self.name, mac.checkout, self.commit)
+        return found
 
     def _role_obstacle(self) -> MacObstacle | None:
         """Return why the Mac's role would add a leader to another one, or leave none."""
@@ -327,10 +378,6 @@ class _Decision:
         if self.name not in voters or guard.has_enough_voters(self.name, [*alive, *started], [voters], needed):
             return None
         return obstacle("it is a voter, and too few other voters are up")
-
-
-def _expected_to_wait(run_plan: RunPlan) -> list[str]:
-    return [*skipped_at_once(run_plan), *run_plan.get("trial", {}).get("held", ())]
 
 
 def _clusters_hosts_file(survey: Survey) -> tuple[HostsSource, str | None]:
@@ -373,7 +420,7 @@ def steps(mac: MacPlan) -> list[str]:
     """Return what the run would do, in the words of a report."""
     role = "" if mac["leader"] is None else f", with {mac['leader']} as the leader"
     moves = mac["commit"] and mac["head"] and mac["head"] != mac["commit"]
-    code = [f"fast-forwarded its checkout from {str(mac['head'])[:7]} to {str(mac['commit'])[:7]}"] if moves else []
+    code = [f"moved its checkout from {str(mac['head'])[:7]} to {str(mac['commit'])[:7]}"] if moves else []
     return [*code, f"{'restarted' if mac['pid'] else 'started'} the orchestrator{role}"]
 
 

@@ -90,7 +90,7 @@ class _Restart:
         self.order, self.plan, self.name, self.done = order, order["plan"], order["name"], done
         self.agent = _local_mac.agent_of(self.name)
         self.watchdogs, self.watchdog_error = _local_agents.read(os.path.expanduser("~"), _local_agents.WATCHDOG)
-        # The checkout before this run's fast-forward, and the files that it has replaced.
+        # The checkout before this run has moved it, and the files that it has replaced.
         self.moved: _local_mac.Checkout | None = None
         self.edits: list[_mac_files.Edit] = []
         self.has_stopped = False
@@ -104,8 +104,8 @@ class _Restart:
             return {"changed": False, "done": [], "obstacle": obstacle}
         edits, was_running = self.planned_edits(), self._pid() is not None
         try:
-            if checkout and commit and checkout.position == "behind":
-                _mac_code.fast_forward(folder, commit)
+            if checkout and commit and checkout.position != "same":
+                (_mac_code.fast_forward if checkout.position == "behind" else _mac_code.move_back)(folder, commit)
                 self.moved = checkout
             if self.moved or (was_running and self.agent.program):
                 _mac_code.check_imports(self.agent)
@@ -228,7 +228,7 @@ class _Restart:
         return False
 
     def _undo(self) -> list[str]:
-        """Undo the fast-forward, and the edits that must not stay. Return a clause for each."""
+        """Undo the move of the checkout, and the edits that must not stay. Return a clause for each."""
         undone = []
         # Otherwise, the former role would make the Mac a second leader or keep it from leading.
         if self.edits and (self.plan["hands_over"] or not self.has_stopped or not self._is_loaded()):
@@ -236,7 +236,7 @@ class _Restart:
                 _mac_files.revert(edit, self.order["run_id"])
             undone.append("its files were restored")
         if self.moved:
-            _mac_code.undo_fast_forward(self.moved, str(self.plan["commit"]))
+            _mac_code.undo_move(self.moved, str(self.plan["commit"]))
             undone.append(f"its checkout is back on {self.moved.head[:7]}")
         return undone
 

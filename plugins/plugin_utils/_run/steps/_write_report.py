@@ -19,7 +19,7 @@ from ..._report import _evidence, _report, _report_files, _reports_directory, _r
 from ..._report._run_types import RunPlan
 from ..._report._types import Report, ReportedRun, SavedPlan
 from .._state import RunState
-from ..evaluate import _rollback, _update_runs, _waves
+from ..evaluate import _rollback, _update_check, _update_runs, _waves
 from ..execute import _finalize, _fulfilment, _later_runs, _long_wait, _model_copies, _second_pass, _soak
 from ..execute._task_memory import TaskMemory
 from ..inputs import _command_line, _inputs, _invocation, _stated_request, _task_context
@@ -176,11 +176,13 @@ class WriteReport(_task_context.ControllerAction):
                 _set_undo(run, _fulfilment.earlier_runs(state, run, _past_runs(state, run)))
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
             if "progress" in run and not (run["required_step"] or run["other_run"]):
-                run["required_step"] = _mac_outcome.next_step(state, run["progress"])
+                packages = _update_check.packages_step(judgement)
+                run["required_step"] = packages or _mac_outcome.next_step(state, run["progress"])
             if state.recovers and final_plan:
                 run["required_step"] = final_plan.get("required_step") or run["required_step"]
         elif not run["required_step"]:
-            run["required_step"] = _fulfilment.rest_of_update(state, _past_runs(state, run))
+            rest = _fulfilment.rest_of_update(state, _past_runs(state, run))
+            run["required_step"] = rest or _mac_outcome.next_step(state, run["progress"])
         final_digest = final_plan.get("digest") if final_plan else None
         report = _report.build(
             judgement["before"],

@@ -35,6 +35,11 @@ def write(folder, name, modified):
         ("candidate_hex8_2p_v4_averaged.pth", False),
         ("candidate_hex8_2p.pth.sha256", False),
         ("canonical_hex8_2p.pth", False),
+        ("candidate_hex8_2p_job-0861be5c-64201744.pth", True),
+        ("candidate_square19_4p_v5.1-heavy_job-a-b-03fd5b21.pth", True),
+        ("candidate_hex8_2p_job-03fd5b21.pth", True),
+        ("candidate_hex8_2p_job-0861be5c-64201744_20270108_100632.pth", False),
+        ("candidate_hex8_2p_job-0861be5c-64201744_averaged.pth", False),
     ],
 )
 def test_only_the_files_that_the_leader_fetches_are_listed(tmp_path, name, is_listed):
@@ -84,3 +89,8 @@ def test_newer_checkpoints_do_not_displace_a_candidate():
     files = [{"path": f"m/checkpoint_{number}.pth", "modified": 1.8e9} for number in range(work_queue.MAX_MODELS)]
     with answering(lambda *_: {"models": [{"path": "m/candidate_hex8_2p.pth", "modified": 1.7e9}, *files]}) as address:
         assert work_queue.read_models(address, 5.0)["candidate_hex8_2p.pth"] == 1.7e9
+
+
+def test_of_many_models_the_newest_are_listed(tmp_path):
+    paths = [write(tmp_path, f"candidate_hex8_2p_job-a-{number:08x}.pth", 5000 + number) for number in range(80)]
+    assert [file["path"] for file in models.candidates(observed_in(tmp_path))] == paths[-models.MAX_MODELS :]

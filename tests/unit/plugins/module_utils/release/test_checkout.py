@@ -12,6 +12,7 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.tests.support.git_checkouts import SCRIPT, SOURCE, commit, git
@@ -256,19 +257,90 @@ def saved_commits(node):
 
 
 @pytest.mark.parametrize("leave", [["--detach"], ["-b", "other"]], ids=["detached", "on another branch"])
-def test_an_update_saves_the_unpushed_commits_of_a_branch_that_is_not_checked_out(place, leave):
+def test_an_update_never_moves_the_unpushed_commits_of_a_branch_that_is_not_checked_out(place, leave):
     remote, node = place
     first, main = git(node, "rev-parse", "HEAD"), git(remote, "rev-parse", "main")
     unpushed = commit(node, "mine\n", "notes.txt")
     git(node, "checkout", "--quiet", *leave, first)
+    for attempt in (lambda: fetch(node, main), lambda: service(node).switch(main, "main")):
+        with pytest.raises(ReleaseError, match="git branch -m main <name>"):
+            attempt()
+    assert git(node, "rev-parse", "main") == unpushed
+    git(node, "branch", "-m", "main", "mine")
+    service(node).switch(main, "main")
+    assert git(node, "rev-parse", "main", "mine").split() == [main, unpushed]
+
+
+def test_a_rollback_refuses_a_later_commit_on_the_branch_but_not_one_that_the_remote_has_lost(place):
+    remote, node = place
+    first, main = git(node, "rev-parse", "HEAD"), git(remote, "rev-parse", "main")
     fetch(node, main)
     service(node).switch(main, "main")
-    assert git(node, "rev-parse", "main") == main and saved_commits(node) == [unpushed]
+    commit(node, "mine\n", "notes.txt")
+    with pytest.raises(ReleaseError, match="commits that its remote doesn't have"):
+        service(node).switch(first, "main")
+    git(node, "reset", "--quiet", "--hard", main)
+    git(remote, "reset", "--quiet", "--hard", first)
+    git(node, "fetch", "--quiet")
+    service(node).switch(first, "main")
+    assert git(node, "rev-parse", "main") == first
 
 
-@pytest.mark.parametrize("branch", ["main", None])
-def test_a_rollback_saves_commits_that_were_made_after_the_update(place, branch):
+def request(node, revision, check=False, **options):
+    parameters = {"path": str(node / "ai-service"), "revision": revision, "reference": None, "branch": "main"}
+    parameters.update(id_length=9, interpreter=sys.executable, requirements=[], import_folders=[], user_base=None)
+    return checkout_request.run({**parameters, **options}, check)
+
+
+def test_a_shallow_detached_worker_gets_the_leaders_version_text(place, tmp_path):
+    remote, worker = place[0], tmp_path / "shallow"
+    git(tmp_path, "clone", "--quiet", "--depth=1", remote.as_uri(), str(worker))
+    git(worker, "checkout", "--quiet", "--detach")
+    head, store = git(worker, "rev-parse", "HEAD"), Store(str(tmp_path / "state"))
+    assert service(worker).version_text() == f"HEAD@{head[:7]}"
+    before = everything(worker)
+    assert request(worker, head, check=True)["changed"]
+    assert everything(worker) == before
+    for number, revision in enumerate((head, commit(remote, SOURCE + "# four\n"), git(remote, "rev-parse", "main~3"))):
+        assert request(worker, revision)["changed"]
+        store.present([{"path": str(worker / "ai-service"), "revision": revision, "branch": "main"}], (), f"g{number}")
+        assert service(worker).version_text() == f"main@{revision[:9]}"
+        assert not request(worker, revision)["changed"]
+
+
+def test_a_preview_reports_the_version_of_the_commit_even_if_packages_are_missing(place):
     remote, node = place
+    assert request(node, git(remote, "rev-parse", "main"), check=True)["has_access_policy"] is False
+    commit(remote, "", "ai-service/scripts/p2p/access_policy.py")
+    revision = commit(remote, "no-such-package\n", "ai-service/requirements.txt")
+    result = request(node, revision, check=True, requirements=["requirements.txt"])
+    assert (result["failed"], result["has_access_policy"]) == (True, True)
+    assert result["install"].endswith("no-such-package")
+
+
+@pytest.mark.parametrize(("changes", "content"), [(["code"], "repaired\n"), (["code", "settings"], "first\n")])
+def test_the_rollback_of_an_update_keeps_its_repairs_but_not_its_settings(place, tmp_path, changes, content):
+    remote, node = place
+    first, main = git(node, "rev-parse", "HEAD"), git(remote, "rev-parse", "main")
+    store, config = Store(str(tmp_path / "state")), tmp_path / "p2p.conf"
+    store.present([{"path": str(config), "content": "first\n"}], (), "g1", situation={}, run="1.0Z")
+    store.proved("g1")
+    git(node, "checkout", "--quiet", "--detach")
+    fetch(node, main)
+    files = [{"path": str(node), "revision": main, "branch": "main"}, {"path": str(config), "content": "repaired\n"}]
+    store.present(files, (), "g2", situation={"changes": changes}, run="2.0Z")
+    store.proved("g2")
+    for is_changed in (True, False):
+        assert store.rolled_back(run="2.0Z", retain=["repairs"], branch="main")["changed"] is is_changed
+        assert (service(node).position(), config.read_text()) == ({"revision": first, "branch": "main"}, content)
+    assert store.forward()["changed"]
+    assert (git(node, "rev-parse", "HEAD"), config.read_text()) == (main, "repaired\n")
+    store.rolled_back(run="1.0Z", retain=["repairs"])
+    assert not config.exists()
+
+
+def test_a_rollback_saves_commits_that_were_made_on_no_branch_after_the_update(place):
+    (remote, node), branch = place, None
     first, main = git(node, "rev-parse", "HEAD"), git(remote, "rev-parse", "main")
     fetch(node, main)
     service(node).switch(main, branch)

@@ -131,9 +131,29 @@ def test_the_proposed_command_keeps_cuda_on_a_gpu_node(machine, has_gpu, options
     monkeypatch.setattr(requirements.platform, "machine", lambda: machine)
     monkeypatch.setattr(requirements.machine, "has_nvidia", lambda _files: has_gpu)
     with pytest.raises(ReleaseError) as caught:
-        checked(tmp_path, "torch>=2.6\n", INSTALLED)
+        checked(tmp_path, "torch>=2.6\n", {})
     assert f"-m pip install {options}" in str(caught.value) and "torch>=2.6" in command_in(caught.value)
     assert ("--extra-index-url" in str(caught.value)) == bool(options)
+
+
+def test_another_version_of_an_installed_pytorch_blocks_nothing(tmp_path):
+    assert checked(tmp_path, "torch==2.13.0\ntorchvision==0.28.0\n", {"torch": "2.7.1+cu128", "torchvision": "0.22.1"})
+
+
+@pytest.mark.parametrize(
+    ("torch", "arguments"),
+    [
+        ("2.7.1+cu128", "numpy==2.2.6 timm torchvision torch==2.7.1+cu128"),
+        # This release can't use NumPy 2.
+        ("2.1.0", "timm torchvision torch==2.1.0 numpy==1.26.4"),
+    ],
+)
+def test_the_proposed_command_leaves_pytorch_working(tmp_path, torch, arguments):
+    with pytest.raises(ReleaseError, match="No undo restores packages") as caught:
+        checked(
+            tmp_path, "torch==2.13.0\nnumpy==2.2.6\ntimm\ntorchvision==0.28.0\n", {"torch": torch, "numpy": "1.26.4"}
+        )
+    assert caught.value.command.endswith(f" install {arguments}")
 
 
 def test_lines_that_can_not_be_checked_are_not_errors(tmp_path):

@@ -67,9 +67,9 @@ def test_the_queue_alone_shows_failures(cluster, fields):
 def test_a_node_that_has_just_finished_a_training_or_runs_one_may_fail_others(cluster):
     cluster.train(900, arrives=True)
     cluster.log(FAILED, count=3)
-    assert cluster.step(0) == []
+    assert cluster.step(0) == ["WORK_STUCK.item_failed"]
     cluster.run("training")
-    assert cluster.steps(3) == []
+    assert cluster.steps(3) == ["WORK_STUCK.item_failed"]
     cluster.run("selfplay")
     cluster.models[MODEL] = cluster.now
     assert cluster.step(60) == []

@@ -203,7 +203,10 @@ def test_a_file_without_a_member_of_the_cluster_is_reported():
 def test_a_gpu_node_marked_as_coordinator_is_reported_with_the_correction():
     (finding,) = about("ssh_host: 203.0.113.9\nrole: coordinator\ngpu: GH200")
     assert (finding["code"], finding["node"], finding["line"]) == ("GPU_COORDINATOR", "lambda-1", 8)
-    assert "it should have role: gpu_training_primary, training_enabled: true" in finding["evidence"]
+    assert (
+        "it should have role: gpu_training_primary, training_enabled: true, selfplay_enabled: true"
+        in finding["evidence"]
+    )
 
 
 def test_findings_are_in_the_order_of_the_file():

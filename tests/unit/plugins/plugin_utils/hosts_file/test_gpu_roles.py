@@ -45,12 +45,13 @@ def test_discrete_gpus_are_recognised_by_name_or_video_memory(gpu, vram, discret
         f"{COORDINATOR}, gpu: GH200",
         f"{COORDINATOR}, gpu_vram_gb: 24",
         f"{COORDINATOR}, gpu: GH200, training_enabled: true",
-        "ssh_host: 203.0.113.1, role: gpu_selfplay, gpu: GH200, selfplay_enabled: false, training_enabled: false",
-        "ssh_host: 203.0.113.1, gpu: GH200, selfplay_enabled: false, training_enabled: false",
+        f"{COORDINATOR}, gpu: GH200, selfplay_enabled: false, training_enabled: false",
     ],
 )
 def test_gpu_nodes_that_can_not_train_get_a_training_role(entry):
-    assert edits(entry) == {"node-1": {"role": "gpu_training_primary", "training_enabled": True}}
+    assert edits(entry) == {
+        "node-1": {"role": "gpu_training_primary", "training_enabled": True, "selfplay_enabled": True}
+    }
 
 
 @pytest.mark.parametrize(
@@ -78,11 +79,9 @@ def test_declared_coordinators_and_other_intended_settings_stay(entry, extra):
     assert edits(entry, extra) == {}
 
 
-def test_selfplay_enabled_is_never_changed():
-    assert (
-        "selfplay_enabled"
-        not in edits(f"{COORDINATOR}, gpu: GH200, selfplay_enabled: false, training_enabled: false")["node-1"]
-    )
+@pytest.mark.parametrize("role", ["role: gpu_selfplay, ", "role: gpu_training_primary, ", ""])
+def test_an_entry_that_switches_off_its_work_is_a_choice(role):
+    assert edits(f"ssh_host: 203.0.113.1, {role}gpu: GH200, selfplay_enabled: false, training_enabled: false") == {}
 
 
 @pytest.mark.parametrize(

@@ -64,7 +64,7 @@ class TestExample:
 
     def test_only_the_wrong_coordinator_is_corrected(self):
         assert self.cluster["gpu_edits"] == {
-            "nebius-l40s-1": {"role": "gpu_training_primary", "training_enabled": True}
+            "nebius-l40s-1": {"role": "gpu_training_primary", "training_enabled": True, "selfplay_enabled": True}
         }
 
 

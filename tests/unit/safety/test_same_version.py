@@ -1,0 +1,290 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Today's leader only gives work to its own version text, and no task leaves a worker with another one."""
+
+import plistlib
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner, software
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import MissingPackages, ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import RAFT_VARIABLE, WORK_SWITCHES
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.operating import at_work
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(name="operator")
+def operator_on_the_mac():
+    with at_work() as operator:
+        Mac(operator.cluster)
+        yield operator
+
+
+def play(operator, words):
+    return operator.type(f"ansible-playbook playbooks/{words}")
+
+
+def causes(run):
+    return {(item["cause_name"], item["node"]) for item in run.report["after"]["findings"] if item["code"] == "NO_WORK"}
+
+
+def versions(operator):
+    return {operator.cluster.version_of(name) for name in (*operator.workers, *operator.cluster.leaders())}
+
+
+def status(run):
+    return run.report["result"]["status"]
+
+
+def restart_by_hand(operator, name):
+    with operator.cluster.machines[name].entered():
+        operator.cluster.machines[name].service.restart()
+    operator.cluster.sleep(600)
+
+
+def refusing(operator, errors):
+    """While this is entered, each of these nodes raises its error when it has downloaded a commit."""
+    fetch = checkout.Checkout.fetch
+
+    def refuse(*arguments, **options):
+        moves = fetch(*arguments, **options)
+        if operator.cluster.current.name in errors:
+            raise errors[operator.cluster.current.name]
+        return moves
+
+    return simulated.replaced([(checkout.Checkout, "fetch", refuse)])
+
+
+def lacking(command):
+    return MissingPackages("its requirements are not met", "aiohttp is 3.1", command)
+
+
+@pytest.mark.parametrize("change", [{"branch": "HEAD"}, {"branch": "other"}, {"id_length": 7}])
+def test_a_repair_gives_a_worker_on_the_right_commit_the_leaders_text(operator, change):
+    worker = operator.workers[0]
+    vars(operator.cluster.machines[worker]).update(change)
+    restart_by_hand(operator, worker)
+    others = {name: pid for name, pid in operator.processes().items() if name != worker}
+    check = play(operator, "diagnose.yml")
+    assert causes(check) == {("NO_WORK.other_branch", worker)}
+    run = play(operator, "stabilize.yml")
+    assert (status(run), causes(run), versions(operator)) == ("done", set(), {"main@aaaaaaaaa"})
+    assert others.items() <= operator.processes().items()
+    assert not play(operator, "stabilize.yml").report["changes"]
+
+
+def test_a_stopped_node_starts_with_the_leaders_text(operator):
+    node = operator.cluster.machines[operator.workers[0]]
+    node.branch, node.id_length = "HEAD", 7
+    with node.entered():
+        node.service.stop()
+    operator.cluster.sleep(600)
+    assert status(play(operator, "stabilize.yml")) == "done"
+    assert versions(operator) == {"main@aaaaaaaaa"}
+
+
+@pytest.mark.parametrize("branch", ["main", "release"])
+def test_an_update_to_a_commit_and_its_undo_keep_the_leaders_branch(operator, branch):
+    cluster = operator.cluster
+    cluster.mac.branch = branch
+    cluster.mac.load()
+    cluster.machines[operator.workers[1]].id_length = 7
+    commit = operator.push()
+    run = play(operator, f"update.yml -e orchestrator_revision={commit}")
+    assert (status(run), causes(run), versions(operator)) == ("done", set(), {f"{branch}@{commit[:9]}"})
+    undo = operator.type(run.undo)
+    assert (status(undo), causes(undo), versions(operator)) == ("done", set(), {f"{branch}@aaaaaaaaa"})
+
+
+def test_a_limited_update_goes_on_and_says_who_is_idle(operator):
+    worker, commit = operator.workers[0], operator.push()
+    operator.cluster.mac.has_edits = True
+    run = play(operator, f"update.yml -l {worker}")
+    assert (status(run), causes(run)) == ("done", set())
+    assert any(line.startswith(f"idle     {worker}: no work from the leader {MAC}") for line in run.plan_lines)
+    operator.cluster.mac.has_edits = False
+    check = play(operator, "diagnose.yml")
+    assert causes(check) == {("NO_WORK.other_version", worker)}
+    operator.follow(check)
+    assert versions(operator) == {f"main@{commit[:9]}"}
+
+
+def test_a_worker_that_is_behind_gets_the_leaders_commit_and_no_newer_one(operator):
+    behind, commit = operator.workers[0], operator.push()
+    with refusing(operator, {behind: ReleaseError("it has local changes")}):
+        assert status(play(operator, "update.yml")) == "unfinished"
+    assert operator.cluster.mac.commit == commit
+    operator.push()
+    check = play(operator, "diagnose.yml")
+    assert causes(check) == {("NO_WORK.other_version", behind)}
+    operator.follow(check)
+    assert versions(operator) == {f"main@{commit[:9]}"}
+
+
+def test_a_busy_worker_does_not_hold_the_leader_back(operator):
+    operator.start_training(operator.workers[1])
+    commit = operator.push()
+    run = play(operator, "update.yml")
+    assert list(run.report["run"]["progress"]["remaining"]) == [operator.workers[1]]
+    assert operator.cluster.mac.commit == commit
+
+
+@pytest.mark.parametrize("option", ["", " --check"])
+def test_an_update_that_the_mac_cannot_follow_changes_nothing(operator, option):
+    operator.push()
+    operator.cluster.mac.has_edits = True
+    before = operator.configuration(), operator.processes()
+    run = play(operator, f"update.yml{option}")
+    assert status(run) == "refused"
+    assert "uncommitted edits" in " ".join(run.report["run"]["refusal"])
+    assert (operator.configuration(), operator.processes()) == before
+
+
+def test_another_controller_cannot_update_the_whole_cluster(operator):
+    operator.push()
+    operator.cluster.mac.plist.unlink()
+    run = play(operator, "update.yml")
+    assert status(run) == "refused"
+    assert f"Run this in a terminal on {MAC}" in run.report["next"]["why"]
+
+
+def test_a_managed_leader_that_cannot_follow_refuses_the_update():
+    with at_work(leader="hetzner-0") as operator:
+        operator.push()
+        with refusing(operator, {"hetzner-0": ReleaseError("it has local changes")}):
+            run = play(operator, "update.yml")
+        assert (status(run), run.report["changes"]) == ("refused", {})
+        assert "it has local changes" in " ".join(run.report["run"]["refusal"])
+
+
+def test_the_earlier_version_is_updated_without_its_leader():
+    with at_work(earlier=True) as operator:
+        Mac(operator.cluster).has_edits = True
+        commit = operator.push()
+        play(operator, "update.yml")
+        assert operator.on(commit) == list(operator.nodes)
+
+
+def test_missing_packages_have_one_step_for_the_nodes_and_the_mac(operator):
+    operator.push()
+    operator.cluster.mac.missing_packages = lacking("mac-pip install aiohttp")
+    errors = {
+        name: lacking(f"{'a' if name in operator.voters else 'b'}-pip install aiohttp") for name in operator.nodes
+    }
+    with refusing(operator, errors):
+        run = play(operator, "update.yml")
+    step = run.report["next"]
+    assert (status(run), run.report["changes"]) == ("refused", {})
+    assert "`mac-pip install aiohttp`" in step["why"]
+    assert "no undo restores" in step["why"]
+    assert step["command"].startswith(f"ansible {','.join(operator.nodes)} -b -m shell")
+    assert all(f"{name}-pip install aiohttp" in step["command"] for name in "ab")
+
+
+def test_a_worker_that_lacks_packages_is_skipped_with_its_command(operator):
+    worker, commit = operator.workers[0], operator.push()
+    with refusing(operator, {worker: lacking("pip install aiohttp")}):
+        run = play(operator, "update.yml")
+    assert operator.cluster.mac.commit == commit
+    assert run.report["next"]["command"] == f"ansible {worker} -b -m shell -a 'pip install aiohttp'"
+
+
+def test_the_undo_of_an_update_keeps_its_repairs_and_can_be_repeated(operator):
+    before = operator.configuration()
+    operator.push()
+    run = play(operator, "update.yml")
+    files = {name: paths for name, (_commit, paths) in operator.configuration().items()}
+    assert status(operator.type(run.undo)) == "done"
+    assert operator.configuration() == {name: ("a" * 36 + "0000", paths) for name, paths in files.items()}
+    assert not operator.type(run.undo).report["changes"]
+    assert not play(operator, "stabilize.yml").report["changes"]
+    assert status(play(operator, "rollback.yml")) == "done"
+    assert operator.configuration() == before
+
+
+def test_the_undo_of_an_update_that_has_switched_raft_off_includes_the_voters(operator):
+    def with_raft(node, probe=software.orchestrator):
+        found = probe(node)
+        found["engines"]["pysyncobj"] = "0.3.17"
+        found["modes"]["raft"] = node.environment.get(RAFT_VARIABLE, "true")
+        return found
+
+    probes = tuple(
+        item._replace(run=with_raft) if item.name == "orchestrator" else item for item in probe_runner.PROBES
+    )
+    with simulated.replaced([(probe_runner, "PROBES", probes)]):
+        operator.push()
+        run = play(operator, "update.yml")
+        without_raft = [
+            name for name in operator.voters if RAFT_VARIABLE in operator.cluster.listener(name).environment
+        ]
+        assert without_raft
+        assert status(operator.type(run.undo)) == "done"
+    assert operator.on("a" * 36 + "0000") == list(operator.nodes)
+    assert all(operator.cluster.listener(name).environment[RAFT_VARIABLE] == "false" for name in without_raft)
+
+
+@pytest.mark.parametrize("change", [{"has_edits": True}, {"moved_to": None}])
+def test_an_undo_leaves_a_mac_that_the_operator_has_touched(operator, change):
+    commit = operator.push()
+    run = play(operator, "update.yml")
+    vars(operator.cluster.mac).update(change)
+    undo = operator.type(run.undo)
+    assert (status(undo), operator.cluster.mac.head) == ("unfinished", commit)
+    assert undo.report["next"]["command"].startswith("git -C ")
+    assert "detach" not in undo.report["next"]["command"]
+
+
+def test_the_update_to_todays_version_names_all_that_is_missing_at_once():
+    with at_work(earlier=True) as operator:
+        mac, worker = Mac(operator.cluster), operator.workers[0]
+        agent = plistlib.loads(mac.plist.read_bytes())
+        agent["ProgramArguments"] += ["--host", "0.0.0.0"]
+        mac.plist.write_bytes(plistlib.dumps(agent))
+        mac.missing_packages = lacking("mac-pip install aiohttp")
+        unit = operator.cluster.folder / f"{worker}{machine.UNIT_FILE}"
+        unit.write_text(unit.read_text().replace(" --port ", " --host 0.0.0.0 --port "))
+        with operator.cluster.machines[worker].entered():
+            operator.cluster.machines[worker].service.load()
+        restart_by_hand(operator, worker)
+        operator.push(simulated.TODAYS_COMMIT)
+        with refusing(operator, {worker: lacking("pip install aiohttp")}):
+            run = play(operator, "update.yml")
+    assert (status(run), run.report["changes"]) == ("refused", {})
+    reasons = run.report["run"]["refusal"]
+    for name in (worker, MAC):
+        own = " ".join(reason for reason in reasons if name in reason.partition(": ")[0])
+        assert all(word in own for word in ("token", "Tailscale", "aiohttp", "--host 0.0.0.0")), own
+
+
+def test_a_prepared_cluster_rolls_to_todays_version_and_back():
+    with at_work(earlier=True, is_prepared=True) as operator:
+        Mac(operator.cluster)
+        commit = operator.push(simulated.TODAYS_COMMIT)
+        run = play(operator, "update.yml")
+        assert (status(run), versions(operator)) == ("done", {f"main@{commit[:9]}"})
+        plan = "\n".join(run.plan_lines)
+        assert "checklist advises stopping all nodes" in plan
+        assert "switched off" in plan
+        assert "orchestrator_autostart: true" in run.report["next"]["why"]
+        assert (status(operator.type(run.undo)), versions(operator)) == ("done", {"main@aaaaaaaaa"})
+
+
+def test_one_setting_switches_work_on_and_off_for_the_nodes_and_the_mac():
+    with at_work(earlier=True, is_prepared=True) as operator:
+        mac = Mac(operator.cluster)
+        operator.push(simulated.TODAYS_COMMIT)
+        play(operator, "update.yml")
+        for value, expected in (("true", {"true"}), ("false", {"false", ""})):
+            run = play(operator, f"stabilize.yml -e orchestrator_autostart={value}")
+            assert (status(run), causes(run)) == ("done", set())
+            environments = [mac.variables, *(operator.cluster.listener(name).environment for name in operator.nodes)]
+            assert {variables[name] for variables in environments for name in WORK_SWITCHES} == expected
+            assert not play(operator, f"stabilize.yml -e orchestrator_autostart={value}").report["changes"]
+        assert not list(operator.cluster.folder.glob("*/etc/ringrift/node.conf"))
