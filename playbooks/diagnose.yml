@@ -38,6 +38,13 @@
   vars:
     __p2p_task: diagnose
   tasks:
-    - name: Write the report
-      ansible.builtin.import_role: {name: ringrift.p2p.p2p, tasks_from: report}
+    - name: Report
       tags: *repairs
+      block:
+        - name: Write the report
+          ansible.builtin.import_role: {name: ringrift.p2p.p2p, tasks_from: report}
+        - name: End here unless this is the scheduled check, and a model is missing or not saved
+          ansible.builtin.meta: end_play
+          when: p2p_report_written.failing_later is not defined
+        - name: Copy these models, now that any alert has been sent
+          ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: after_check}

@@ -36,7 +36,7 @@ from ..plugin_utils._run.evaluate import (
     _waves,
 )
 from ..plugin_utils._run.evaluate._survey import EvaluationInputs, survey
-from ..plugin_utils._run.execute import _finalize, _long_wait, _soak
+from ..plugin_utils._run.execute import _finalize, _long_wait, _model_copies, _soak
 from ..plugin_utils._run.inputs import (
     _command_line,
     _inputs,
@@ -85,6 +85,7 @@ def _mac_lines(run_plan: RunPlan) -> list[str]:
 def _stages(state: RunState, run_plan: RunPlan, plan_lines: t.Sequence[str]) -> ActionResult:
     """Return what the playbook needs to skip its stages: the hosts that work, and whether only the report is due."""
     has_last_steps = run_plan.get("macs") or run_plan.get("model_fetch") or state.request.task in ("setup", "uninstall")
+    has_last_steps = has_last_steps or bool(_model_copies.unsaved_nodes(state, run_plan))
     return {
         "at_work": run_plan["at_work"] if run_plan["act"] else [],
         "is_idle": not (run_plan["act"] or has_last_steps or plan_lines),

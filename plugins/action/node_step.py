@@ -4,7 +4,16 @@
 """Run a step for one node. Documented in the module of the same name."""
 
 from ..plugin_utils._node_files import _node_code
-from ..plugin_utils._run.steps import _await_jobs, _confirm, _fetch_models, _install, _prepare, _restart, _revert
+from ..plugin_utils._run.steps import (
+    _await_jobs,
+    _confirm,
+    _fetch_models,
+    _install,
+    _prepare,
+    _restart,
+    _revert,
+    _save_networks,
+)
 from ..plugin_utils._run.steps._dispatch import StepAction
 from . import (
     node_config,
@@ -40,6 +49,7 @@ class ActionModule(StepAction):
         "revert": _revert.Revert,
         "install": _install.Install,
         "await_jobs": _await_jobs.AwaitJobs,
+        "save_networks": _save_networks.SaveNetworks,
         "download_models": _fetch_models.FetchModels,
         "upload_models": _fetch_models.FetchModels,
     }

@@ -12,6 +12,7 @@ from ..module_utils._generation.restored_state import Retained
 from ..module_utils._observation.schema import Observation
 from ..plugin_utils._base import _failure_causes, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
+from ..plugin_utils._base._network_archive import Archive
 from ..plugin_utils._base._task_results import UpdatePreview
 from ..plugin_utils._node_files import _direct_call, _node_code, _paths, _role_options
 from ..plugin_utils._node_files._types import CheckoutArguments
@@ -57,6 +58,10 @@ class ActionModule(node_info.ActionModule):
         result = super().run(tmp, task_vars)
         if "observation" in result and drops_connections(result["observation"]):
             result["drops_connections"] = True
+        for service in result["observation"]["services"] if "observation" in result else ():
+            if service["work"]:
+                archive = Archive(state.setup["settings"]["p2p_networks_directory"], name, service["work"])
+                service["work"] = archive.described()
         if self.other_python:
             result["ansible_facts"] = {"discovered_interpreter_python": self.other_python}
         elif "observation" in result and not _direct_call.has_configured_python(task_vars):
@@ -171,6 +176,7 @@ class ActionModule(node_info.ActionModule):
             "watch": setup["watch"],
             "others": setup["others"] if queries_others else {},
             "read_queue": name in setup["askers"][:1],
+            "loops": [loop for loop in setup["activity"]["loops"].get(name, ()) if loop["path"]],
             "token_file": _paths.TOKEN,
             **(QUICK if arguments["quick"] else {}),
         }

@@ -44,9 +44,6 @@ options:
   sha256:
     description: The digest that the copy must have.
     type: str
-  disk_limit:
-    description: The percentage of its disk beyond which no copy is made.
-    type: float
   content:
     description: The part to append, in Base64.
     type: str
@@ -82,7 +79,6 @@ ARGUMENTS = {
     "offset": {"type": "int"},
     "size": {"type": "int"},
     "sha256": {"type": "str"},
-    "disk_limit": {"type": "float"},
     "content": {"type": "str"},
 }
 

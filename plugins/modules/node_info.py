@@ -131,6 +131,13 @@ options:
     type: dict
     default: {}
     version_added: 2.0.0
+  loops:
+    description: The training loops that earlier checks have seen, each with its C(path), C(metrics_path) and C(unit).
+      Their work folders are read even if they no longer run.
+    type: list
+    elements: dict
+    default: []
+    version_added: 3.0.0
   read_queue:
     description: Whether the work queue of a leader in O(others) is read. A node that leads always reads its own.
     type: bool
@@ -223,7 +230,7 @@ observation:
       C(health_error_kind), C(status_error), C(port_owner), C(jobs), C(job_times), C(running_work), C(logs_work),
       C(logged_trainings), C(is_cordoned), C(forced_leader), C(unexpected), C(candidates), C(coordinator_environment),
       C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues), C(leader_models), C(leader_ports),
-      C(models), C(self_reports), C(halted), C(torch), C(clock_offset), C(errors).
+      C(services), C(models), C(self_reports), C(halted), C(torch), C(clock_offset), C(errors).
   returned: if it is valid
   type: dict
   sample: {"node_id": "hetzner-cpu1", "init": "systemd", "identity": {"effective": "hetzner-cpu1", "conflicts": []}}
@@ -271,6 +278,7 @@ def main() -> None:
             "watch": {"type": "list", "elements": "str", "default": []},
             "others": {"type": "dict", "default": {}},
             "leaders": {"type": "dict", "default": {}},
+            "loops": {"type": "list", "elements": "dict", "default": []},
             "read_queue": {"type": "bool", "default": True},
             "token_file": {"type": "path", "default": "/etc/ringrift/cluster_auth_token", "no_log": False},
             "service": {"type": "str", "default": "ringrift-p2p"},

@@ -25,7 +25,7 @@ class Machines:
         os.utime(self.model, (DATE, DATE))
 
     def transfer(self, source=CONTROLLER, modified=DATE, check_mode=False):
-        _model_transfer.copy(source, str(self.model), modified, CONTROLLER, str(self.copy), 70.0, check_mode)
+        _model_transfer.copy(source, str(self.model), modified, CONTROLLER, str(self.copy), check_mode)
 
     def leaders_files(self):
         return {path.name: path.read_bytes() for path in self.copy.parent.glob("*")}
@@ -34,5 +34,5 @@ class Machines:
 @pytest.fixture
 def machines(tmp_path, monkeypatch):
     monkeypatch.setattr(model_copy, "PART_BYTES", 1000)
-    monkeypatch.setattr(shutil, "disk_usage", lambda _path: (100000, 60000, 40000))
+    monkeypatch.setattr(shutil, "disk_usage", lambda _path: (10**12, 9 * 10**11, 10**11))
     return Machines(tmp_path)

@@ -14,16 +14,17 @@ import contextlib
 import hashlib
 import math
 import os
+import pathlib
 import shutil
 import stat
 import typing as t
 
 from .files import Files
-from .model_files import training_starts
+from .model_files import is_written, training_starts
 
 PART_BYTES = 8 * 1024 * 1024
-#: From this percentage of used disk space, RingRift takes a machine for unhealthy.
-DISK_LIMIT = 70.0
+# A copy leaves this much of its disk free.
+MIN_FREE_BYTES = 10 * 10**9
 
 
 class Source(t.TypedDict):
@@ -38,14 +39,12 @@ class Target(Source):
     """The copy of a model."""
 
     path: str
-    # The copy may not fill the disk beyond this percentage.
-    disk_limit: float
 
 
 def inspect(path: str, modified: float) -> Source:
     """Return the size and the digest of a model. Raises OSError if it has another date, or a training writes it."""
     folder, name = os.path.split(path)
-    if training_starts(os.path.realpath(folder), Files()).get(name, math.inf) <= modified:
+    if training_starts(os.path.realpath(folder), Files()).get(name, math.inf) <= modified or is_written(path):
         raise OSError("a running training writes it")
     with _opened(path, modified) as stream:
         return {"size": os.fstat(stream.fileno()).st_size, "modified": modified, "sha256": _digest(stream)}
@@ -84,10 +83,9 @@ def begin(target: Target, check_mode: bool) -> bool:
         return False
     if not check_mode:
         discard(path)
-    _total, used, free = shutil.disk_usage(folder if os.path.isdir(folder) else os.path.dirname(folder))
-    percent = 100 * (used + target["size"]) / max(1, used + free)
-    if percent >= target["disk_limit"]:
-        raise OSError(f"the disk of {folder} would be {percent:.0f} % full. The limit is {target['disk_limit']:g} %")
+    _total, _used, free = shutil.disk_usage(next(filter(os.path.isdir, pathlib.Path(path).parents)))
+    if free - target["size"] < MIN_FREE_BYTES:
+        raise OSError(f"the disk of {folder} has {free / 10**9:.1f} GB free, and a copy must leave 10 GB")
     if not check_mode:
         if not os.path.isdir(folder):
             os.mkdir(folder)

@@ -5,7 +5,10 @@
 
 from __future__ import annotations
 
+import contextlib
+import glob
 import os
+import stat
 
 from . import procfs
 from .files import Files
@@ -27,3 +30,14 @@ def training_starts(folder: str, files: Files, proc_root: str = "/proc") -> dict
         if process.cwd is None or os.path.realpath(files.real(os.path.join(process.cwd, parent))) == folder:
             starts[name] = min(starts.get(name, process.started_at), process.started_at)
     return starts
+
+
+def is_written(path: str) -> bool:
+    """Return whether a process has a file open for writing."""
+    real = os.path.realpath(path)
+    for link in glob.iglob("/proc/[0-9]*/fd/*"):
+        # The link's own mode shows how the file was opened.
+        with contextlib.suppress(OSError):
+            if os.readlink(link) == real and os.lstat(link).st_mode & stat.S_IWUSR:
+                return True
+    return False

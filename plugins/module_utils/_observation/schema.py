@@ -19,6 +19,7 @@ from .._cluster.work_queue import WorkQueue
 from .._locks.evaluation import LockReport
 from .._node.files import FileState
 from .._node.maintenance import Maintenance
+from .._node.training_services import ServiceRole
 from .._release.installed import Engines, Installer, OrchestratorKind, Torch
 from .._release.pythons import MachinePython
 from .._release.seeds import SeedList
@@ -35,7 +36,7 @@ ProbeName = t.Literal[
     "disk", "files", "firewall", "gpus", "halted", "hosts_file", "identity", "imports", "jobs", "journal",
     "killed_jobs", "locks", "maintenance", "mapped_port", "next_start", "offered", "orchestrator", "others",
     "overlay", "pause", "port_owner", "processes", "protection", "resources", "rivals", "running", "seeds", "service",
-    "start_mechanisms", "starts", "token", "tools", "torch", "view", "written",
+    "services", "start_mechanisms", "starts", "token", "tools", "torch", "view", "written",
 ]  # fmt: skip
 # If one of these probes fails, it is unknown how the orchestrator runs or which files the node has.
 STARTUP_PROBES: tuple[ProbeName, ...] = ("daemons", "processes", "starts", "service", "running", "files", "written")
@@ -568,6 +569,43 @@ class Protection(t.TypedDict):
     last_hang: Hang | None
 
 
+class WorkFolder(t.TypedDict):
+    """The files of a training loop. A time is None if its file is missing."""
+
+    path: str
+    metrics_path: str
+    best_at: float | None
+    metrics_at: float | None
+    # When it has last saved a game.
+    game_at: float | None
+    iteration: int | None
+    stage: str | None
+    # The controller adds these: whether it has these files, when it has last got any, and why its last copy has failed.
+    is_saved: bool
+    copied_at: float | None
+    copy_error: str | None
+
+
+class TrainingService(t.TypedDict):
+    """A training loop, a self-play worker or an evaluator."""
+
+    role: ServiceRole
+    pid: int | None
+    started_at: float | None
+    # It runs the same checkout as the orchestrator.
+    uses_checkout: bool
+    unit: str | None
+    is_enabled: bool
+    # Its unit or its supervisor runs it, or is about to.
+    is_active: bool
+    # The unit's properties `Result` and `NRestarts`.
+    result: str | None
+    restarts: int
+    # Only a loop has these.
+    work: WorkFolder | None
+    last_lines: list[str]
+
+
 class Observation(t.TypedDict):
     """Everything that `node_info` reports about one node."""
 
@@ -648,6 +686,8 @@ class Observation(t.TypedDict):
     leader_models: dict[str, dict[str, float]]
     # The result for each node in the option `leaders`.
     leader_ports: dict[str, LeaderPort]
+    # RingRift's other services, and the work folders of the loops that have ended.
+    services: list[TrainingService]
     # The node's own models. This is None if they could not be read.
     models: list[ModelFile] | None
     # What each of the same nodes reports about its own condition, if it runs RingRift's orchestrator.

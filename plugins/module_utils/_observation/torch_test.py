@@ -31,6 +31,7 @@ def _test(node: ObservedNode) -> TorchTest:
     environment, error = process.environment(node), None
     # The import takes seconds and hundreds of megabytes, which a node with jobs may not be able to spare.
     is_skipped = bool(job_processes.running([node.main["pid"]] if node.main else [], node.procfs))
+    is_skipped = is_skipped or any(service["pid"] for service in node.observation["services"])
     if not is_skipped:
         interpreter, paths = str(node.observation["orchestrator"]["interpreter"]), software.import_paths(node)
         error = installed.torch_import_error(node.files, str(node.folder), interpreter, environment, paths)

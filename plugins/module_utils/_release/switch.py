@@ -10,6 +10,7 @@ import os
 import pathlib
 import typing as t
 
+from .._node import training_services
 from .._node.privileges import acting_as
 from . import differences, ownership, space
 from .differences import MISSING, Differences
@@ -44,6 +45,8 @@ def plan(
     if reference and reference.startswith(BRANCH_PREFIX):
         _check_branch(repository, reference, commit, environment)
     changes = differences.changes_to(repository, [commit], environment)
+    if changes and (pids := training_services.using(repository.tree)):
+        raise ReleaseError(f"a training service with PID {pids[0]} runs the code in {repository.tree}. Stop it first")
     target, found = {change.name: change.other for change in changes}, differences.find(repository)
     access = repository.check_access([*target, *found.stale, *found.seeds_only])
 

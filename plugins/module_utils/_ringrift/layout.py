@@ -53,3 +53,15 @@ CANDIDATE_PREFIX = "candidate_"
 LOCAL_DOTENV = DOTENV_FILES[0]
 # RingRift's own scripts read the URL of their chat from this file on the controller.
 WEBHOOK_URL_FILE = "~/.ringrift_slack_webhook"
+# These run as services beside the orchestrator, from the same checkout. Earlier RingRift has none of them.
+TRAINING_LOOP = "scripts/minimal_alphazero_loop.py"
+SELFPLAY_WORKER = "scripts/policy_selfplay_worker.py"
+EVALUATOR = "scripts/evaluator_worker.py"
+# Without a unit, this script restarts the loop. Its arguments end with the loop's command.
+LOOP_SUPERVISOR = "scripts/minimal_loop_supervisor.sh"
+# The loop's options for its work folder and its metrics, and the default of the first.
+WORK_FOLDER_OPTION, METRICS_OPTION, WORK_FOLDER = "--work-dir", "--log-file", "data/minimal_loop"
+# These are relative to the work folder. The loop adds a row to its metrics after each iteration.
+BEST_NETWORK, METRICS, PROGRESS = "models/best.pth", "metrics.jsonl", "progress.json"
+# The loop writes one of these after each game of its self-play and of its evaluation.
+GAME_FILE = re.compile(r"iter_\d+_(selfplay_\w+\.jsonl|eval_\w+\.json)")

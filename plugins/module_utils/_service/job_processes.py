@@ -23,8 +23,8 @@ import re
 import time
 import typing as t
 
-from .._node import command, procfs
-from .._ringrift.layout import CANDIDATE_TRAINING, MODEL_UPLOAD
+from .._node import command, procfs, training_services
+from .._ringrift.layout import ACCESS_POLICY, CANDIDATE_TRAINING, MODEL_UPLOAD, SCRIPT
 from .busy import Holder, JobKind, Work
 
 # Words in command lines, and the kind of job that they mean. `train` comes late because it is part of many paths.
@@ -221,6 +221,8 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
     candidates, jobs = _named_processes(proc_root), []
     for pid, (process, kind) in candidates.items():
         adopter = _adopter(process, proc_root)
+        if adopter == 1 and _has_own_service(process, orchestrators, proc_root):
+            continue
         if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
             family = [other for other, _kind in candidates.values() if _is_descendant(other.pid, [pid], proc_root)]
             trains = any(may_train(other.argv, other.executable) for other in family)
@@ -228,6 +230,19 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
             job = Job(pid, process.start_ticks, kind, adopter == 1, trains, saves_candidate=saves_candidate)
             jobs.append(job._replace(adopted_by_keeper=adopter not in (None, 1), started_at=process.started_at))
     return jobs
+
+
+def _has_own_service(process: procfs.Process, orchestrators: t.Collection[int], proc_root: str) -> bool:
+    """Return whether a child of PID 1 is no orphan, so that neither a stop nor a start of the orchestrator kills it."""
+    others = list(filter(None, (procfs.process(pid, proc_root) for pid in orchestrators)))
+    folders = [training_services.code_folder(one.argv, one.cwd, one.executable) for one in (process, *others)]
+    # For each checkout, whether its start spares the children of PID 1.
+    spares = [os.path.isfile(f"{path}/{ACCESS_POLICY}") for path in folders if os.path.isfile(f"{path}/{SCRIPT}")]
+    unit = procfs.unit_of(process.cgroup) or ""
+    if unit == f"{command.SERVICE_NAME}.service" or not all(spares):
+        return False
+    is_other_unit = unit.endswith(".service") and all(procfs.unit_of(other.cgroup) != unit for other in others)
+    return bool(training_services.role_of(process.argv, process.executable) or (is_other_unit and spares))
 
 
 def of_users(jobs: t.Collection[Job], proc_root: str = "/proc") -> list[Work]:

@@ -13,7 +13,7 @@ from .._node import command
 PROPERTIES = (
     "Id,LoadState,ActiveState,SubState,MainPID,NRestarts,ExecMainStatus,ExecMainStartTimestampMonotonic,UnitFileState,"
     "FragmentPath,DropInPaths,Environment,EnvironmentFiles,UnsetEnvironment,ExecStart,User,Group,WorkingDirectory,Type,"
-    "NotifyAccess,WatchdogUSec"
+    "NotifyAccess,WatchdogUSec,Result"
 )
 # Seconds for `systemctl show`, which is slow on an overloaded machine.
 SHOW_TIMEOUT = 30.0

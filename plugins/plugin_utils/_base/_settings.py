@@ -64,6 +64,7 @@ class _FromRequest(t.TypedDict, total=False):
 class Settings(ReportSettings, _FromRequest):
     """The validated options of the role `p2p`, except for secrets. An option without a default may be None."""
 
+    p2p_networks_directory: str
     p2p_providers: dict[str, list[str]]
     p2p_pinned_seeds: list[PinnedSeed]
     p2p_seeds_count: int

@@ -45,10 +45,11 @@ class LeadersDelay(t.TypedDict):
 # `in_transit` has not been compared yet, or still has time to arrive. `stranded` comes from a training that RingRift
 # does not deliver, and `missing` is lacking for any other reason. `recovered` has been copied by a run. `unknown` may
 # have arrived before the leader replaced or deleted it. Release 1.7.0 has stored `replaced`, which means the same.
-# `unfinished` is left over from a training that has failed.
+# `unfinished` is left over from a training that has failed. `lost` is neither on its node nor on the leader.
 ModelState = t.Literal[
-    "training", "in_transit", "arrived", "missing", "stranded", "recovered", "unfinished", "unknown", "replaced"
-]
+    "training", "in_transit", "arrived", "missing", "stranded", "recovered", "unfinished", "unknown", "replaced",
+    "lost",
+]  # fmt: skip
 
 
 class Model(t.TypedDict):
@@ -105,6 +106,21 @@ class Failure(t.TypedDict):
     first: t.Annotated[str | None, "its command, which only reads"]
 
 
+class Loop(t.TypedDict):
+    """A training loop, as the last check has seen it."""
+
+    path: t.Annotated[str, "its work folder; empty until a check has seen it run"]
+    metrics_path: str
+    unit: str | None
+    started_at: float | None
+    ran_at: t.Annotated[float | None, "when a check has last seen it run"]
+    metrics_at: float | None
+    unit_restarts: int
+    restarts: t.Annotated[int, "how often it has started again since its last iteration"]
+    copied_at: float | None
+    unsaved_since: t.Annotated[float | None, "since when no copy has succeeded although one is due"]
+
+
 class Activity(t.TypedDict):
     """What stands still, and since when."""
 
@@ -113,6 +129,7 @@ class Activity(t.TypedDict):
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs do not compute, whether or not jobs run"]
     unserved: t.Annotated[dict[str, Period], "the workers with room for a job whose requests are not accepted"]
     models: t.Annotated[dict[str, list[Model]], "for each node, its trained models, oldest first"]
+    loops: t.Annotated[dict[str, list[Loop]], "for each node, its training loops"]
     abandonments: Abandonments | None
     trainings: t.Annotated[dict[str, Trainings], "for each node that may train"]
     results: t.Annotated[list[Tally], "the results of the last day's work, oldest first"]
@@ -139,6 +156,7 @@ def empty() -> Activity:
         "unused": {},
         "unserved": {},
         "models": {},
+        "loops": {},
         "abandonments": None,
         "trainings": {},
         "results": [],

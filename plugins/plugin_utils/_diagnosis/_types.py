@@ -120,6 +120,8 @@ class NodeVitals(t.TypedDict):
     restarts: t.Annotated[int, "the crashes and hangs that its keeper has recorded in the last 24 hours"]
     last_restart: t.Annotated[float | None, "epoch seconds"]
     stopped: t.Annotated[bool, "whether a person or a script has stopped its service"]
+    loops: t.NotRequired[t.Annotated[list[str], "the iteration and stage of each training loop, which `jobs` counts"]]
+    unsaved: t.NotRequired[t.Annotated[list[str], "the loops' work folders whose latest files the controller lacks"]]
 
 
 class NodeDiagnosis(_NodeDiagnosis, total=False):

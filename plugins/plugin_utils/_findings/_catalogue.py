@@ -9,7 +9,18 @@ in `DISK_LOW.full`. Mutes and stored alerts contain these names, so they never c
 
 import typing as t
 
-from . import _access, _configuration, _leadership, _machine, _network, _service, _supervision, _tailscale, _work
+from . import (
+    _access,
+    _configuration,
+    _leadership,
+    _machine,
+    _network,
+    _service,
+    _supervision,
+    _tailscale,
+    _training_loop,
+    _work,
+)
 from ._codes import CATALOGUE, OUTAGE_SYMPTOMS, PROBLEM_PROBES, Code, Problem, RepairKind, Trait
 from ._entry import (
     DIAGNOSE,
@@ -53,8 +64,11 @@ Cause = t.Literal[
     _configuration.Cause,
     _machine.Cause,
     _work.Cause,
+    _training_loop.Cause,
 ]
-TOPICS = (_access, _leadership, _service, _supervision, _network, _tailscale, _configuration, _machine, _work)
+TOPICS = (
+    _access, _leadership, _service, _supervision, _network, _tailscale, _configuration, _machine, _work, _training_loop,
+)  # fmt: skip
 CAUSES: dict[Cause, Entry] = {cause: entry for topic in TOPICS for cause, entry in topic.CAUSES.items()}
 # No rule reports these any more. Mutes and stored alerts may still contain them, so no new cause may take their names.
 RETIRED_CAUSES = ("NO_WORK.no_games", "NO_WORK.models_missing", "VOTER_NOT_VOTING", "WORK_STUCK.no_results")

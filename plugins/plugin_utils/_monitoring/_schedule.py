@@ -14,6 +14,9 @@ from .._base import _ansible_warnings, _booleans
 LABEL = "ringrift.p2p.check"
 LOG = "p2p-checks.log"
 MINUTES = (5, 6, 10, 12, 15, 20, 30, 60)
+# With this variable, a diagnosis copies models until so many seconds after its start. launchd starts no check while
+# another one runs, and a copy that hangs can take that time again, so it is less than half of the interval.
+COPY_VARIABLE, COPY_SHARE = "P2P_COPY_SECONDS", 0.45
 # macOS denies background jobs these folders of the user's home.
 PRIVATE_FOLDERS = ("Desktop", "Documents", "Downloads")
 # A scheduler starts with an empty environment.
@@ -57,7 +60,13 @@ def interval_minutes(controller: Controller, interval: float) -> int:
     return round(interval / 60)
 
 
-def command(controller: Controller, notify_option: bool) -> str:
+def copy_seconds(environment: t.Mapping[str, str]) -> int:
+    """Return for how long a diagnosis with this environment may copy models."""
+    text = environment.get(COPY_VARIABLE, "")
+    return int(text) if text.isdecimal() else 0
+
+
+def command(controller: Controller, notify_option: bool, minutes: int = 30) -> str:
     """Return the shell command of the check. With `notify_option`, it gets `-e p2p_notify=true`."""
     environment = controller.environment
     variables = {name: environment[name] for name in KEPT_VARIABLES if environment.get(name)}
@@ -66,6 +75,7 @@ def command(controller: Controller, notify_option: bool) -> str:
     variables["PATH"] = ":".join(dict.fromkeys(path for path in folders if os.path.isabs(path) and os.path.isdir(path)))
     # Ansible refuses to run without a UTF-8 locale.
     variables["LC_ALL"] = "en_US.UTF-8" if controller.is_mac else "C.UTF-8"
+    variables[COPY_VARIABLE] = str(round(60 * minutes * COPY_SHARE))
     variables.update(_ansible_warnings.variables({}))
     words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items()), controller.ansible_playbook]
     words += ["ringrift.p2p.diagnose", *shlex.split(controller.options), *["-e", "p2p_notify=true"] * notify_option]

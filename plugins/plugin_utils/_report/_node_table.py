@@ -18,7 +18,7 @@ _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 def lines(snapshot: ClusterSnapshot, coverage: Coverage, width: int | None = None) -> list[str]:
     """Return the table, with the leader first and values that need attention in capitals. It may omit columns."""
     rows = list(rows_by_node(snapshot, coverage).values())
-    notable = [row for row in rows if row[2] not in ("ok", "unchecked") or row[5] not in ("busy", "-")]
+    notable = [row for row in rows if row[2] not in ("ok", "unchecked") or row[5] not in ("busy", "-") or "(" in row[4]]
     shown = rows if len(rows) <= MAX_NODES else notable[:MAX_NODES]
     widths = [max(map(len, column)) for column in zip(HEADER, *shown)]
     while width and len(widths) > 3 and sum(widths) + 2 * (len(widths) - 1) > width:
@@ -68,12 +68,14 @@ def _row(
         return (_text.one_line(name), role, state, *"-----")
     jobs, disk = vitals["jobs"], vitals["disk_percent"]
     job_kind = next(iter(jobs)) if len(jobs) == 1 and "other" not in jobs else "running"
+    details = [*vitals.get("loops", ()), *["NOT SAVED"] * ("unsaved" in vitals)]
+    note = f" ({_text.one_line('; '.join(details))[:60]})" if details else ""
     return (
         _text.one_line(name),
         role,
         state,
         _uptime(vitals["uptime"]),
-        f"{sum(jobs.values())} {job_kind}" if jobs else "-",
+        (f"{sum(jobs.values())} {job_kind}" if jobs else "-") + note,
         _gpu_state(node),
         "-" if disk is None else f"{disk:.0f}%",
         _text.one_line(vitals["revision"] or "-"),

@@ -67,7 +67,9 @@ def sentence(report: Report) -> str:
     state = {"done": "is done", "failed": "has failed"}.get(outcome, "is not finished")
     count = _count(goal, progress) if progress and goal and not request.leader else ""
     names = _text.compact_names(remaining(report)) if outcome == "unfinished" else ""
-    return _text.one_line(f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}")
+    text = f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}"
+    kept = _text.compact_names(progress.get("kept", ())) if progress else ""
+    return _text.one_line(f"{text} Not updated, because of a training service: {kept}." if kept else text)
 
 
 def _count(goal: Goal, progress: Progress) -> str:

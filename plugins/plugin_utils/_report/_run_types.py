@@ -81,6 +81,8 @@ class RunSetup(ProbePlan):
     lost_long: dict[str, str]
     # What earlier checks have seen of the cluster's work.
     activity: Activity
+    # For how long a diagnosis may copy models. Only the scheduled check does.
+    copy_seconds: int
     run: RunIdentity
 
 
@@ -315,6 +317,8 @@ class TrialPart(t.TypedDict, total=False):
 class UpdatePart(t.TypedDict):
     """What an update has found before its first change (`_update_check`)."""
 
+    # The nodes that keep their commit, because another service runs it.
+    kept: list[str]
     # The machines without which it changes nothing. The Mac's own check adds its obstacles later.
     required: list[str]
     obstacles: list[str]

@@ -103,6 +103,7 @@ class Progress(t.TypedDict):
     remaining: dict[str, Remaining]
     commit: t.NotRequired[t.Annotated[str, "the commit to which an update leads"]]
     others: t.NotRequired[t.Annotated[list[str], "the nodes outside the limit that are not known to run it"]]
+    kept: t.NotRequired[t.Annotated[list[str], "the nodes that keep their commit, because a training service runs it"]]
 
 
 class PreviousCode(t.TypedDict):

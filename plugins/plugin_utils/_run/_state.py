@@ -46,6 +46,7 @@ _FINAL_STEPS: dict[StepName, str] = {
     "firewall_kept": "p2p_firewall_kept",
     "purged": "__p2p_purged",
     "models_copied": "__p2p_models_downloaded",
+    "networks_saved": "__p2p_networks_saved",
 }
 
 
@@ -60,6 +61,7 @@ class NodeResults:
         self.pause: PauseResult = variables.get("p2p_pause_answer") or {}
         self.cleared_locks: TaskResult = variables.get("__p2p_locks_cleared") or {}
         self.evidence: ArchiveResult = variables.get("p2p_evidence_kept") or {}
+        self.network_copies: FetchResult = variables.get(_FINAL_STEPS["networks_saved"]) or {}
         self.model_download: FetchResult = variables.get(_FINAL_STEPS["models_copied"]) or {}
         self.installation: InstallResult = variables.get(_FINAL_STEPS["installed"]) or {}
         self.wait: NodeWait = (variables.get("__p2p_awaited") or {}).get("wait") or NodeWait()
@@ -109,6 +111,7 @@ class RunState:
         self.controller_setup: SetupResult = variables.get("__p2p_controller_setup") or {}
         # The models that the run copies to the leader. It is empty if there are none.
         self.model_fetch = t.cast(ModelFetch, (variables.get("__p2p_model_turn") or {}).get("fetch") or {})
+        self.network_sources: list[str] = (variables.get("__p2p_model_turn") or {}).get("networks") or []
         self.model_upload: FetchResult = variables.get("__p2p_models_uploaded") or {}
         self.limited_to: list[str] | None = variables.get(LIMITED_TO)
         self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}

@@ -65,6 +65,8 @@ p2p_maintenance:
 p2p_plan:
 # Where reports and the audit log are written, on the controller. The inventory plugin sets it, too.
 p2p_reports_directory: "{{ lookup('ansible.builtin.env', 'PWD') or (p2p_hosts_file | dirname) }}/reports"
+# Where the training loops' best networks are saved, on the controller.
+p2p_networks_directory: ~/ringrift-networks
 # The lease that keeps a second run from the same controller out.
 p2p_lease_path: ~/.cache/ringrift-p2p/restart.lease
 # Seconds after which the lease of a run that was killed on another controller may be taken over.

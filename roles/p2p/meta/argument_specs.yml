@@ -253,6 +253,10 @@ argument_specs:
             C(inventory). If that place is read-only, or without the collection's inventory plugin, the working
             directory is used.
         type: path
+      p2p_networks_directory:
+        description: The folder on the controller that gets each training loop's best networks and metrics.
+        type: path
+        default: ~/ringrift-networks
       p2p_lease_path:
         description: The lease file that keeps two runs on this controller from changing nodes at the same time.
         type: path

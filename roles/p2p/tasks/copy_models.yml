@@ -2,22 +2,35 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# One node at a time, so that each copy is counted in the next one's check of the disk. No pause forbids reading.
+- name: Save the best networks on the controller
+  ringrift.p2p.node_step:
+    step: save_networks
+  become: true
+  throttle: 1
+  timeout: "{{ __p2p_model_turn.timeout }}"
+  ignore_unreachable: true
+  ignore_errors: true  # the report has the reason
+  register: __p2p_networks_saved
+  when: inventory_hostname in __p2p_model_turn.networks
+
 - name: Check whether runs are paused
   ansible.builtin.include_tasks: paused.yml
   run_once: true
+  when: __p2p_model_turn.fetch is defined
 
-# One node at a time, so that each copy is counted in the next one's check of the disk.
 - name: Download the missing models
   ringrift.p2p.node_step:
     step: download_models
   become: true
+  timeout: "{{ __p2p_model_turn.timeout }}"
   throttle: 1
   ignore_unreachable: true
   ignore_errors: true  # the report has the reason
   register: __p2p_models_downloaded
   when:
     - not p2p_stopped
-    - inventory_hostname in __p2p_model_turn.fetch.models
+    - inventory_hostname in __p2p_model_turn.sources
 
 - name: Upload them to a managed leader
   ringrift.p2p.node_step:
@@ -25,6 +38,7 @@
   delegate_to: "{{ __p2p_model_turn.upload_to | default(inventory_hostname) }}"
   become: true
   run_once: true
+  timeout: "{{ __p2p_model_turn.timeout }}"
   ignore_unreachable: true
   ignore_errors: true  # the report has the reason
   register: __p2p_models_uploaded
@@ -36,4 +50,4 @@
   ansible.builtin.include_tasks: last_look.yml
   when:
     - not p2p_stopped
-    - not ansible_check_mode
+    - __p2p_model_turn.checks_again

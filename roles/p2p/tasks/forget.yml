@@ -28,6 +28,7 @@
     __p2p_model_turn: {}
     __p2p_models_downloaded: {}
     __p2p_models_uploaded: {}
+    __p2p_networks_saved: {}
     p2p_observed_again: {}
     __p2p_outcome: {}
     p2p_pauses: {}

@@ -8,6 +8,6 @@
   run_once: true
   register: __p2p_model_turn
 
-- name: Fetch missing models
+- name: Save the best networks, and fetch missing models
   ansible.builtin.include_tasks: copy_models.yml
-  when: __p2p_model_turn.fetch is defined
+  when: __p2p_model_turn.sources is defined

@@ -46,7 +46,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLUGINS = "ansible_collections.ringrift.p2p.plugins"
 # All other settings have their defaults. These only shorten waits that end in a timeout.
 SETTINGS = {"p2p_evidence": False, "p2p_timeout": 60, "p2p_busy_wait": 60, "p2p_join_timeout": 60}
-IGNORED = {"name", "tags", "become", "connection", "diff", "throttle", "ignore_unreachable", "changed_when"}
+IGNORED = {"name", "tags", "become", "connection", "diff", "throttle", "timeout", "ignore_unreachable", "changed_when"}
 KEYWORDS = {
     "when",
     "vars",

@@ -86,7 +86,7 @@ def texts_of(path):
 
 
 def test_routes_and_variables_have_one_place():
-    places = (pathlib.Path(api.__file__).resolve(), pathlib.Path(launch.__file__).resolve())
+    places = (pathlib.Path(api.__file__).resolve(), *pathlib.Path(launch.__file__).resolve().parent.glob("*.py"))
     offenders = [
         f"{path.relative_to(ROOT)}: {text}"
         for path in (ROOT / "plugins").rglob("*.py")

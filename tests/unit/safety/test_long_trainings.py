@@ -189,7 +189,7 @@ def test_a_full_leader_gets_no_copy_and_an_update_is_still_done(operator, monkey
         operator.push()
         update = play(operator, "update.yml")
     assert (status(repair), status(update), copies(cluster.mac.home / "ai-service")) == ("unfinished", "done", [])
-    assert "would be 91 % full" in " ".join(repair.screen)
+    assert "must leave 10 GB" in " ".join(repair.screen)
 
 
 def test_a_managed_leader_gets_the_copy():

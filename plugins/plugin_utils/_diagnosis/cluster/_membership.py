@@ -9,6 +9,7 @@ All functions are pure.
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._findings import Finding
+from ..._observation import _services
 from ..._observation._facts import has_code, reported_node_id
 from ..._plan import _reachability
 from .._view import ClusterView, NodeView, for_each_node
@@ -70,7 +71,7 @@ def check_revisions(view: ClusterView) -> list[Finding]:
     nodes_by_revision: dict[str, list[str]] = {}
     for node, observation in sorted(view.active.items()):
         revision = observation["orchestrator"]["revision"]
-        if revision and has_code(observation):
+        if revision and has_code(observation) and not _services.holding_code(observation):
             nodes_by_revision.setdefault(revision[:12], []).append(node)
     ranked = sorted(nodes_by_revision.items(), key=lambda pair: (-len(pair[1]), pair[0]))
     evidence = [f"{revision}: {_text.join_names(nodes, 12)}" for revision, nodes in ranked]

@@ -16,7 +16,7 @@ from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._observation import _presence, _version_text
+from ..._observation import _presence, _services, _version_text
 from ..._observation._facts import has_code
 from .. import _mac_commands
 from .._view import ClusterView
@@ -48,6 +48,7 @@ def _other_revision(view: ClusterView) -> list[Finding]:
     leader, cluster, targets = view.leader, view.cluster, view.context.targets
     views = _presence.responding_views(view.observed)
     nodes = {name: item["orchestrator"] for name, item in view.active.items() if has_code(item)}
+    nodes = {name: software for name, software in nodes.items() if not _services.holding_code(view.active[name])}
     if not (leader and nodes) or view.is_managed(leader):
         return []
     if _presence.presence_of(leader, views) not in _presence.MAY_LEAD:

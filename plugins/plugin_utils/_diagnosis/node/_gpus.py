@@ -15,6 +15,7 @@ from ..._base._host import Host
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
+from ..._observation import _services
 from .._types import GpuCount
 from .._view import NodeView, for_each_node
 from . import _torch
@@ -85,6 +86,8 @@ def is_unused(gpu: Gpu) -> bool:
 
 def has_no_lasting_job(observation: Observation) -> bool:
     """Return whether the node is known to run no job, other than those that have only just started."""
+    if _services.compute(observation):
+        return False
     counts = observation["jobs"].values()
     young = sum(observation["time"] - job["started_at"] < LASTING_JOB_SECONDS for job in observation["job_times"])
     return bool(counts) and None not in counts and sum(filter(None, counts)) <= young

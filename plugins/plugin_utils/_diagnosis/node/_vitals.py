@@ -3,13 +3,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reduce an observation to what the table of nodes shows. Pure."""
 
-from ....module_utils._observation.schema import Observation
-from ..._observation import _facts
+import collections
+
+from ....module_utils._node.training_services import ServiceRole
+from ....module_utils._observation.schema import Observation, WorkFolder
+from ....module_utils._service.busy import JobKind
+from ..._observation import _facts, _services
 from .._types import NodeVitals
 from . import _crashes
 
 DAY = 86400.0
 REVISION_LENGTH = 7
+_JOB_KINDS: dict[ServiceRole, JobKind] = {"loop": "training", "worker": "selfplay", "evaluator": "other"}
+# What a loop does after it has reported a stage.
+_STAGES = {
+    "selfplay_started": "self-play",
+    "selfplay_done": "training",
+    "training_done": "evaluation",
+    "evaluation_started": "evaluation",
+}
 
 
 def of(observation: Observation) -> NodeVitals:
@@ -23,13 +35,26 @@ def of(observation: Observation) -> NodeVitals:
     exits = [crash["time"] for crash in journal["exits"] if crash["status"] is not None or crash in crashes]
     events = [*exits, *journal["hangs"]]
     age = _facts.process_age(observation)
-    return {
+    jobs = collections.Counter({kind: count for kind, count in observation["jobs"].items() if count})
+    services = [service for service in observation["services"] if service["pid"]]
+    jobs.update(_JOB_KINDS[service["role"]] for service in services)
+    vitals: NodeVitals = {
         "running": bool(_facts.orchestrator_processes(observation)) or _facts.responds(observation),
         "uptime": None if age is None else round(age),
-        "jobs": {kind: count for kind, count in observation["jobs"].items() if count},
+        "jobs": dict(jobs),
         "disk_percent": observation["disk"]["used_percent"],
         "revision": revision[:REVISION_LENGTH] if revision else None,
         "restarts": sum(observation["time"] - moment <= DAY for moment in events),
         "last_restart": max(events, default=None),
         "stopped": _facts.was_stopped(observation),
     }
+    if loops := [_position(service["work"]) for service in services if service["work"]]:
+        vitals["loops"] = loops
+    if unsaved := [work["path"] for work in _services.unsaved(observation)]:
+        vitals["unsaved"] = unsaved
+    return vitals
+
+
+def _position(work: WorkFolder) -> str:
+    stage = _STAGES.get(work["stage"] or "", work["stage"])
+    return "starting" if work["iteration"] is None else f"iteration {work['iteration']}, {stage}"

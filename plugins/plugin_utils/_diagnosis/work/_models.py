@@ -46,6 +46,9 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
         for state, cause in _CAUSES.items():
             if lacking := [model for model in reversed(models) if model["state"] == state]:
                 yield _finding(cause, lacking, view, work, name)
+        if lost := [model for model in reversed(models) if model["state"] == "lost"]:
+            evidence = [f"{model['path']}, finished {_age(model, work)} ago" for model in lost[:SHOWN_MODELS]]
+            yield _findings.make("MODEL_UNSAVED.lost", name, evidence)
     if unchecked and work.queue:
         evidence = [f"it is unknown whether {work.leader} has the last models of {_text.join_names(unchecked, 3)}"]
         yield _findings.make("NO_WORK.models_unknown", None, evidence, names)
@@ -97,7 +100,7 @@ def updated(view: ClusterView, work: Work) -> dict[str, list[Model]]:
         if files is not None:
             models = _with_files(models, files, work, name)
         models = [{**model, "state": _state(model, view, work, name)} for model in models]
-        # A lost model is remembered until the node has a later one whose outcome is known.
+        # A model that is gone counts as missing until the node has a later one whose outcome is known.
         settled = [model for model in models if model["state"] in ("arrived", "recovered", "stranded")]
         since = settled[-1]["ended_at"] if settled else 0.0
         needed = [model for model in models if model["state"] == "missing" and model["ended_at"] > since]
@@ -107,6 +110,11 @@ def updated(view: ClusterView, work: Work) -> dict[str, list[Model]]:
             for model in models
             if model in needed or model["state"] == "in_transit" or _is_on_node(model, view, name)
         ]
+        for model in models:
+            is_recent = model["state"] == "lost" and work.now - model["ended_at"] < KEPT_SECONDS
+            if model not in kept and (is_recent or model["state"] in _CAUSES):
+                kept.append({**model, "state": "lost"})
+        kept.sort(key=lambda model: model["ended_at"])
         if kept:
             result[name] = kept[-MAX_REMEMBERED:]
     return result
@@ -138,7 +146,7 @@ def _state(model: Model, view: ClusterView, work: Work, name: str) -> ModelState
     """Compare a model with the leader's files."""
     state, file_name = model["state"], os.path.basename(model["path"])
     match = CANDIDATE.fullmatch(file_name)
-    if work.models is None or match is None or state in ("training", "arrived", "recovered", "unfinished"):
+    if work.models is None or match is None or state in ("training", "arrived", "recovered", "unfinished", "lost"):
         return state
     # A copy has another name, but the same date.
     copies = [

@@ -11,7 +11,19 @@ from .. import _activity
 from .._activity import Activity
 from .._view import ClusterView
 from ..node import _crashes, _gpus
-from . import _abandoned, _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _results, _streams, _trainings
+from . import (
+    _abandoned,
+    _jobs,
+    _leaders_list,
+    _loops,
+    _models,
+    _outcomes,
+    _queue,
+    _requests,
+    _results,
+    _streams,
+    _trainings,
+)
 from ._workers import disabled_work, work_of
 
 MAX_PROVEN_COMMITS = 20
@@ -31,6 +43,7 @@ def with_activity(view: ClusterView) -> ClusterView:
         "import_errors": _import_errors(view),
         "checkouts": _checkouts(view),
         "proven_commits": _proven_commits(view),
+        "loops": _loops.updated(view),
         "leaders_list": _leaders_list.updated(view, work),
         "job_states": _jobs.job_states(view, work),
         "trained_at": _queue.last_training(view, work),

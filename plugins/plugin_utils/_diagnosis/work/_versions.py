@@ -9,7 +9,7 @@ from ....module_utils._ringrift.launch import VERSION_VARIABLE
 from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
-from ..._observation import _facts, _version_text
+from ..._observation import _facts, _services, _version_text
 from ..._observation._version_text import VersionText
 from .. import _mac_commands
 from .._view import ClusterView
@@ -21,6 +21,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     work = work_of(view)
     for name, node in work.nodes.items():
         if not (work.has_other_version(name) and takes_work(node, view.cluster["hosts"][name])):
+            continue
+        if _services.holding_code(node):
             continue
         text, names = _version_text.of_process(node), {"leader": str(work.leader)}
         own, leaders = _version_text.parse(text), _version_text.parse(work.leaders_version)

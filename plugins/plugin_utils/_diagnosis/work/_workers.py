@@ -10,7 +10,7 @@ from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, Wo
 from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import SELFPLAY_SWITCH, is_switched_on
 from ..._base._host import Host
-from ..._observation import _features, _running_work, _version_text, _work_switches
+from ..._observation import _features, _running_work, _services, _version_text, _work_switches
 from ..._observation._facts import Observations, has_code, has_no_job, has_only_selfplay
 from .._view import ClusterView
 from ..node import _gpus
@@ -120,6 +120,7 @@ def takes_work(observation: Observation, host: Host) -> bool:
     is_worker = len(disabled_work(host)) < 2 and not (host["coordinator"] or "coordinator" in (host["role"] or ""))
     capabilities = view["capabilities"] if view else None
     is_overridden = observation["orchestrator"]["role_override"] and not can_do(observation, "training", "selfplay")
+    is_worker = is_worker and not _services.use_gpu(observation)
     return is_worker and not (capabilities == [] or is_overridden or (view and view["role"] == "leader"))
 
 

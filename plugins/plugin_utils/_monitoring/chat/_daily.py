@@ -42,6 +42,8 @@ def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequenc
     # A problem that the last check has found may still last.
     over = (episode for episode in episodes if episode.checks[-1] is not checks[-1])
     brief = _brief([episode for episode in over if not episode.has_lasted], snapshot)
+    unsaved = [name for name, node in snapshot["nodes"].items() if "unsaved" in node.get("vitals", {})]
+    brief += [f"Not saved yet: the latest network or metrics of the loop on {names(unsaved)}."] if unsaved else []
     account = [_markup.prose(line, LINE_LENGTH) for line in (*_account(checks), *_alerted(episodes, checks), *brief)]
     watched = [episode for episode in episodes if episode.has_lasted and _is_medium_cause(episode)]
     watched = [episode for episode in watched if not _is_settled(episode, summarized or now)]

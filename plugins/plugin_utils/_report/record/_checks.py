@@ -160,7 +160,8 @@ def _wastes_work(finding: ReportedFinding, node: NodeSummary) -> bool:
     is_training = "vitals" in node and "training" in node["vitals"]["jobs"]
     # These stay until a training has finished, which takes hours.
     may_be_over = is_training and OUTCOME_OF.get(finding["cause_name"]) in ("work", "training")
-    return finding["code"] == "NO_WORK" and not may_be_over
+    is_stuck = finding["cause_name"] in ("TRAINING_LOOP.stalled", "TRAINING_LOOP.restarting")
+    return is_stuck or (finding["code"] == "NO_WORK" and not may_be_over)
 
 
 def _why(snapshot: ClusterSnapshot, down: t.Collection[str]) -> list[str]:

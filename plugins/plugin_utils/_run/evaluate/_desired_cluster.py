@@ -14,7 +14,7 @@ from ..._hosts_file import _file_findings, _hosts_edit
 from ..._node_files import _checkout_update
 from ..._node_files._desired_state import DesiredNode
 from ..._node_files._types import CodeUpdate, NodeSettings
-from ..._observation import _failure_detector
+from ..._observation import _failure_detector, _services
 from ..._plan import _leader_succession, _plan, _raft, _voter_change
 from ..._plan._types import ClusterPlan
 from ..inputs import _inputs
@@ -95,7 +95,10 @@ def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdat
     if survey.task == "update":
         preview = inputs.observed[name].get("update_preview")
         update = _checkout_update.code_update(settings, node, inputs.updates, preview, survey.leaders_version)
-        return None if name in inputs.held else update
+        changes_files = update and (
+            update["revision"] != node["orchestrator"]["revision"] or node["orchestrator"]["stale_files"]
+        )
+        return None if name in inputs.held or (changes_files and _services.holding_code(node)) else update
     # A node that starts anyway gets it too, such as one that has just been installed.
     is_refused = survey.versioned_leader and takes_work(node, survey.cluster["hosts"][name])
     needs_text = is_refused or _failure_detector.is_down(node)

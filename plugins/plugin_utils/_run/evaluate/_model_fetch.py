@@ -16,7 +16,13 @@ def plan(survey: Survey, diagnosis: Diagnosis) -> ModelFetch | None:
     models: dict[str, dict[str, float]] = {}
     for finding in diagnosis["findings"]:
         name = finding["node"]
-        if finding["repair"] == "models" and name and name in survey.scope and name in survey.observations:
+        if (
+            finding["repair"] == "models"
+            and "models" in finding
+            and name
+            and name in survey.scope
+            and name in survey.observations
+        ):
             models.setdefault(name, {}).update(finding["models"])
     is_repair = not (survey.is_rollback or survey.repairs.is_partial)
     if not (models and is_repair and leader and leader in hosts and state["leader_agreed"]):

@@ -11,16 +11,18 @@ import shlex
 import typing as t
 
 from ....module_utils._node.address import is_tailscale, kind
-from ....module_utils._observation.schema import Observation
+from ....module_utils._observation.schema import Observation, TrainingService
 from ....module_utils._ringrift.launch import PRIVATE_HOSTS, PUBLIC_BIND_VARIABLE
 from ....module_utils._starts import invocation
 from ....module_utils._starts.environment_files import is_true
 from ..._base import _providers, _text
 from ..._base._command import Command, RequiredStep, required_step, step_before_repeat
+from ..._base._request import Request
 from ..._diagnosis import _mac_commands
 from ..._diagnosis.node import _tailscale
 from ..._findings import _findings
 from ..._node_files._desired_state import DesiredNode
+from ..._observation import _services
 from ..._report import _console, _request
 from ..._report._run_types import RunPlan, UpdatePart
 from . import _run_plan, _token_rollout
@@ -39,11 +41,18 @@ def plan(survey: Survey, nodes: t.Mapping[str, DesiredNode], run_plan: RunPlan) 
     # A leader that does not respond gives out no work either way.
     leader, version = survey.versioned_leader, survey.leaders_version
     ahead = [name for name in behind if version and not version.names(commits[name])]
-    part = UpdatePart(required=[], obstacles=[], is_upgrade=bool(upgraded), installs=installs, lines=[])
+    holding = {name: _services.holding_code(node.observation) for name, node in nodes.items()}
+    kept = [name for name in survey.scope if holding.get(name) and name not in commits]
+    part = UpdatePart(required=[], obstacles=[], is_upgrade=bool(upgraded), installs=installs, lines=[], kept=kept)
     reasons = [(name, text) for name in upgraded for text in _upgrade_needs(nodes[name])]
     # A node's other obstacles only make the run skip it.
     blocked = [name for name in upgraded if name in installs]
-    if leader and ahead and not survey.request.nodes:
+    part["lines"] += [f"keeps    {name}: its commit, because {_runs_code(holding[name])}" for name in kept]
+    if leader and leader in kept:
+        part["required"].append(leader)
+        advice = "Stop that after an iteration, or choose another leader"
+        reasons.append((leader, f"it leads, and can't be updated, because {_runs_code(holding[leader])}. {advice}"))
+    elif leader and ahead and not survey.request.nodes:
         part["required"].append(leader)
         blocked.append(leader)
         if text := _unchangeable(leader, survey):
@@ -63,6 +72,37 @@ def plan(survey: Survey, nodes: t.Mapping[str, DesiredNode], run_plan: RunPlan) 
                 "note     the new code has its work switched off, unless you set orchestrator_autostart"
             )
     return part
+
+
+def _runs_code(services: t.Sequence[TrainingService]) -> str:
+    names = dict.fromkeys(_services.NAMES[service["role"]] for service in services)
+    return f"its {' and '.join(names)} would run mixed code"
+
+
+def steps_for_kept(name: str, observation: Observation, request: Request) -> list[str]:
+    """Return why a node has kept its commit, and how the operator makes the request for it."""
+    services, lines = _services.holding_code(observation), []
+    for work in filter(None, (service["work"] for service in services)):
+        age = _text.format_duration(max(0.0, observation["time"] - (work["metrics_at"] or 0.0)))
+        last = (
+            f"Its last iteration ended {age} ago"
+            if work["metrics_at"] and work["iteration"] != 1
+            else "It is in its first iteration"
+        )
+        lines.append(f"{last}, and a restart on new code discards the current one.")
+    commit, units = (
+        _request.short(observation["orchestrator"]["revision"] or ""),
+        [item["unit"] or "" for item in services],
+    )
+    heading = " ".join([f"{name} keeps {commit}, because {_runs_code(services)}.", *dict.fromkeys(lines)])
+    update = request._replace(nodes=(name,), plan="").command_line()
+    if not all(units):
+        return [f"{heading} To update it, stop that and any supervisor, run this, and start it again:", update]
+    stop, start = (
+        str(_findings.on_nodes(_findings.command_on_node(["systemctl", verb, *units], "changes"), [name]))
+        for verb in ("stop", "start")
+    )
+    return [f"{heading} To update it:", stop, update, start]
 
 
 def _unchangeable(leader: str, survey: Survey) -> str | None:

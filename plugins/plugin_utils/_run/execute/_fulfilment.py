@@ -17,7 +17,7 @@ from ..._report._report_files import ChangingRun
 from ..._report._run_types import NodeCode
 from ..._report._types import Goal, Progress, Remaining, ReportedRun
 from .._state import RunState
-from ..evaluate import _update_runs, _waves
+from ..evaluate import _update_check, _update_runs, _waves
 from ..inputs import _inputs
 from ..mac import _mac_outcome
 
@@ -49,7 +49,8 @@ def progress(state: RunState) -> Progress:
         "rollback": check.is_rolled_back,
         "uninstall": check.is_uninstalled,
     }
-    names, remaining = check.nodes_of(requested), {}
+    kept = _kept_nodes(state)
+    names, remaining = [name for name in check.nodes_of(requested) if name not in kept], {}
     for name in names:
         observation, obstacle = check.observations.get(name), check.obstacle(name)
         if observation is None:
@@ -61,11 +62,27 @@ def progress(state: RunState) -> Progress:
         elif obstacle or (requested and not state.is_check_mode):
             remaining[name] = obstacle or Remaining(reason="failed", detail="")
     result: Progress = {"goals": requested, "nodes": names, "remaining": remaining}
+    if kept:
+        result["kept"] = kept
     commits = set(state.plan.get("commits", {}).values())
     if len(commits) == 1 and all(commits):
         result["commit"] = commits.pop()
         result["others"] = state.plan.get("trial", {}).get("others", [])
     return _mac_outcome.with_macs(result, state)
+
+
+def _kept_nodes(state: RunState) -> list[str]:
+    return state.plan["update"]["kept"] if "update" in state.plan and not state.plan.get("refusals") else []
+
+
+def update_notes(state: RunState) -> list[str]:
+    """Return how to update each node that has kept its commit. The commands lead to the commit of the other nodes."""
+    commit = next(filter(None, state.plan.get("commits", {}).values()), "")
+    request, seen = (
+        state.request._replace(revision=commit[:12] or state.request.revision),
+        _inputs.observations(state.checks()),
+    )
+    return [line for name in _kept_nodes(state) for line in _update_check.steps_for_kept(name, seen[name], request)]
 
 
 def uninstalled_nodes(state: RunState) -> list[str]:

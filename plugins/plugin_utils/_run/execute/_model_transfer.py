@@ -4,6 +4,7 @@
 """Copy a model from one machine to another, in parts. Either of them may be the controller."""
 
 import contextlib
+import time
 import typing as t
 
 from ....module_utils._node import model_copy
@@ -21,9 +22,15 @@ class TransferFailed(Exception):
     """A model could not be copied. The argument says why."""
 
 
-def node(call: ModuleCaller) -> Machine:
-    """Return the machine on which a caller runs its modules."""
-    return lambda arguments, check_mode: call("model_file", arguments, check_mode)
+def node(call: ModuleCaller, deadline: float | None = None) -> Machine:
+    """Return the machine on which a caller runs its modules. After `deadline`, it only cleans up."""
+
+    def run(arguments: t.Mapping[str, object], check_mode: bool) -> t.Mapping[str, t.Any]:
+        if deadline and time.time() > deadline and arguments["step"] != "discard":
+            raise TransferFailed("the copy would have delayed the next check. `stabilize` has no such limit")
+        return call("model_file", arguments, check_mode)
+
+    return run
 
 
 def _step(machine: Machine, check_mode: bool = False, **arguments: object) -> t.Mapping[str, t.Any]:
@@ -33,9 +40,7 @@ def _step(machine: Machine, check_mode: bool = False, **arguments: object) -> t.
     return result
 
 
-def copy(
-    source: Machine, path: str, modified: float, target: Machine, copy_path: str, disk_limit: float, check_mode: bool
-) -> None:
+def copy(source: Machine, path: str, modified: float, target: Machine, copy_path: str, check_mode: bool) -> None:
     """Copy the model with this date, unless the same copy exists. A failure leaves no file. Raises TransferFailed."""
     model = _validation.checked(
         _step(source, step="inspect", path=path, modified=modified).get("source"), model_copy.Source
@@ -43,7 +48,7 @@ def copy(
     if model is None or model["size"] < 0:
         raise TransferFailed("the node's response is invalid")
     new = {"path": copy_path, "size": model["size"], "sha256": model["sha256"], "modified": modified}
-    if not _step(target, check_mode, step="begin", disk_limit=disk_limit, **new)["changed"] or check_mode:
+    if not _step(target, check_mode, step="begin", **new)["changed"] or check_mode:
         return
     try:
         for offset in range(0, model["size"], model_copy.PART_BYTES):

@@ -13,6 +13,7 @@ from ansible.errors import AnsibleActionFail
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from ..._base._request import Request
+from ..._monitoring import _schedule, _schedule_trial
 from ..._report import _history, _report_files, _reports_directory, _unfinished_runs
 from ..._report._run_types import RunSetup
 from .._state import RunState
@@ -59,6 +60,7 @@ class Begin(_task_context.RunAction):
             "settings": settings,
             "seen_lately": _inputs.recently_seen(report, now.timestamp(), settings["p2p_lost_after"]),
             "lost_long": _inputs.long_unreachable(report, now.timestamp(), settings["p2p_lost_after"]),
+            "copy_seconds": 0 if _schedule_trial.is_running() else _schedule.copy_seconds(os.environ),
             "activity": _history.parse(report)["activity"],
             "run": {
                 "id": run_id,

@@ -11,7 +11,6 @@ from ansible.plugins.action import ActionBase
 
 from ....module_utils._cluster import api
 from ....module_utils._node.changes import with_kinds
-from ....module_utils._node.model_copy import DISK_LIMIT
 from ..._base._module_action import ActionResult, Variables
 from ..._base._task_results import ModelCopy
 from ..._report._run_types import ModelFetch
@@ -22,9 +21,6 @@ from ..execute._node_action import module_caller
 from ..inputs import _task_context
 from ..mac import _local_mac
 
-# A controller that only passes models on may fill its disk up to this percentage.
-STAGING_DISK_LIMIT = 98.0
-
 
 class FetchModels(ActionBase):
     """Copies each model by itself, so that one failure does not cost the others."""
@@ -33,8 +29,11 @@ class FetchModels(ActionBase):
         super().run(tmp, task_vars)
         steps = {"download_models": self._download, "upload_models": self._upload}
         variables = task_vars or {}
-        state, node = RunState.load(variables), _model_transfer.node(module_caller(self, variables))
+        state = RunState.load(variables)
+        node = _model_transfer.node(module_caller(self, variables), _model_copies.deadline(state))
         copies, staged = steps[self._task.args["step"]](state, node, variables["inventory_hostname"])
+        for line in _model_copies.log_lines(copies) if state.only_diagnoses else ():
+            _task_context.display.display(line)
         done = _model_copies.changes(copies)
         result = {"changed": bool(done), "done": done, "done_on": state.model_fetch["leader"]}
         return {**with_kinds(result), "copies": copies, "staged": staged}
@@ -54,7 +53,7 @@ class FetchModels(ActionBase):
             copy = os.path.join(folder, _model_copies.copy_name(name, path, modified))
             item = ModelCopy(node=name, path=path, modified=modified, copy=copy, error=error)
             if not (error or (fetch["folder"] and self._task.check_mode)):
-                item = self._copied(item, node, path, CONTROLLER, STAGING_DISK_LIMIT if is_staged else DISK_LIMIT)
+                item = self._copied(item, node, path, CONTROLLER)
             copies.append(item)
         staged = [item for item in copies if is_staged and not item["error"]]
         return [item for item in copies if item not in staged], staged
@@ -65,19 +64,17 @@ class FetchModels(ActionBase):
         for name in fetch["models"]:
             for item in state.node(name).model_download.get("staged", ()):
                 copy = f"{fetch['folder']}/models/{os.path.basename(item['copy'])}"
-                copies.append(self._copied({**item, "copy": copy}, CONTROLLER, item["copy"], leader, DISK_LIMIT))
+                copies.append(self._copied({**item, "copy": copy}, CONTROLLER, item["copy"], leader))
                 with contextlib.suppress(OSError):
                     os.unlink(item["copy"])
         return copies, []
 
-    def _copied(self, item: ModelCopy, source: Machine, path: str, target: Machine, disk_limit: float) -> ModelCopy:
+    def _copied(self, item: ModelCopy, source: Machine, path: str, target: Machine) -> ModelCopy:
         """Copy the file at `path`, and return the item with any error."""
         # The console shows a line that begins like this as its progress.
         _task_context.display.display(f"  [{item['node']}] copying {os.path.basename(item['path'])}")
         try:
-            _model_transfer.copy(
-                source, path, item["modified"], target, item["copy"], disk_limit, self._task.check_mode
-            )
+            _model_transfer.copy(source, path, item["modified"], target, item["copy"], self._task.check_mode)
         except TransferFailed as exc:
             return {**item, "error": str(exc)}
         return item

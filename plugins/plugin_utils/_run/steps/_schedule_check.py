@@ -34,7 +34,7 @@ class ScheduleCheck(_task_context.RunAction):
             if adds_notify:
                 _webhook.url_from_file()
             minutes = _schedule.interval_minutes(controller, interval)
-            return self._install(controller, _schedule.command(controller, adds_notify), minutes)
+            return self._install(controller, _schedule.command(controller, adds_notify, minutes), minutes)
         except (OSError, ValueError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
 

@@ -66,6 +66,8 @@ class WriteReport(_task_context.ControllerAction):
         _add_notification(result, outcomes)
         _schedule_trial.record(result["ansible_stats"]["data"]["p2p_report"], outcomes)
         result = _finished(report, result, judgement)
+        if state.only_diagnoses and _model_copies.turn(state, ()):
+            return {**result, "failing": [], "failing_later": result["failing"]}
         awaited = _long_wait.awaited_nodes(report) if "long_wait" in setup["settings"] else []
         # A Mac is in no play, and has its turn after the wait.
         awaited = [name for name in awaited if name in task_vars["groups"]["p2p"]]
@@ -141,6 +143,7 @@ class WriteReport(_task_context.ControllerAction):
             run["setup_step"] = setup_step
         run["notes"] = [
             *_fulfilment.notes(state),
+            *map(_command_line.respelled, _fulfilment.update_notes(state)),
             *_model_copies.notes(state),
             *_mac_outcome.notes(state),
             *state.controller_setup.get("notes", ()),

@@ -11,8 +11,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store imp
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import TOKEN_FILE, TOKEN_FILE_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import tokens
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state
-from ansible_collections.ringrift.p2p.tests.support import host_tree, partial
+from ansible_collections.ringrift.p2p.tests.support import host_tree
 
 LOGIN_USER = 12345
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files to other users")
@@ -53,17 +52,6 @@ def test_neither_a_rollback_nor_a_removal_deletes_the_token(tmp_path, folder, un
     store.present(files, (), "g1")
     undo(store)
     assert os.listdir(folder) == ["cluster_auth_token"]
-
-
-@pytest.mark.parametrize(
-    ("of_token", "user", "of_checkout", "owner"),
-    [("ubuntu", "root", "root", "ubuntu"), (None, "root", "ubuntu", "ubuntu"), (None, "root", "root", "root")],
-)
-def test_the_token_belongs_to_the_user_of_the_other_services(of_token, user, of_checkout, owner):
-    owners = {TOKEN_FILE: of_token, "/srv/hosts.yaml": of_checkout}
-    files = {path: {"owner": name} for path, name in owners.items()}
-    seen = partial.observation({"hosts_file": {"path": "/srv/hosts.yaml"}}) | {"files": files}
-    assert _desired_state.token_entry("x", user, seen)["owner"] == owner
 
 
 @pytest.mark.parametrize(

@@ -39,9 +39,9 @@ def test_another_file_is_never_overwritten(machines):
     assert machines.leaders_files() == {"recovered.pth": b"mine"}
 
 
-def test_the_disk_stays_below_the_limit(machines, monkeypatch):
-    monkeypatch.setattr(shutil, "disk_usage", lambda _path: (100000, 68000, 32000))
-    with pytest.raises(TransferFailed, match="would be 71 % full"):
+def test_a_copy_leaves_10_gb_free(machines, monkeypatch):
+    monkeypatch.setattr(shutil, "disk_usage", lambda _path: (10**12, 10**11, 10**10 + 1))
+    with pytest.raises(TransferFailed, match="must leave 10 GB"):
         machines.transfer()
     assert machines.leaders_files() == {}
 

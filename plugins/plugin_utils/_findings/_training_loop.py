@@ -1,0 +1,74 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The causes about RingRift's training loop, and about models that only a node has."""
+
+import typing as t
+
+from ...module_utils._ringrift.launch import SELFPLAY_SWITCH, TRAINING_SWITCH
+from ._entry import Entry, node_command
+
+Cause = t.Literal[
+    "TRAINING_LOOP.stopped", "TRAINING_LOOP.restarting", "TRAINING_LOOP.stalled", "TRAINING_LOOP.ended",
+    "TRAINING_LOOP.finished", "TRAINING_LOOP.switched_off", "MODEL_UNSAVED.due", "MODEL_UNSAVED.failing",
+    "MODEL_UNSAVED.lost",
+]  # fmt: skip
+
+_STATUS = node_command("systemctl status ringrift-training", "reads")
+
+CAUSES: dict[Cause, Entry] = {
+    "TRAINING_LOOP.stopped": Entry(
+        "high",
+        "The training loop has stopped, although its unit is enabled",
+        "Fix what its last lines show, and start its unit. If it is meant to be off, disable the unit.",
+        first=_STATUS,
+    ),
+    "TRAINING_LOOP.restarting": Entry(
+        "high",
+        "The training loop keeps restarting",
+        "Fix what its last lines show. It then continues with the games that it has saved.",
+        first=_STATUS,
+    ),
+    "TRAINING_LOOP.stalled": Entry(
+        "high",
+        "The training loop makes no progress",
+        "Read its last lines, and restart it. On the same commit, it continues with the games that it has saved.",
+        first=_STATUS,
+    ),
+    "TRAINING_LOOP.ended": Entry(
+        "medium",
+        "A training loop without a unit has ended during an iteration",
+        "Start it again, unless you have stopped it.",
+        first=_STATUS,
+        is_over=True,
+    ),
+    "TRAINING_LOOP.finished": Entry(
+        "info", "The training loop has finished its iterations", "Start it again to train further.", first=_STATUS
+    ),
+    "TRAINING_LOOP.switched_off": Entry(
+        "info",
+        "The training loop is switched off",
+        f"To run it, set {SELFPLAY_SWITCH} and {TRAINING_SWITCH} to true in /etc/ringrift/node.conf, and start its "
+        "unit.",
+        first=_STATUS,
+    ),
+    "MODEL_UNSAVED.due": Entry(
+        "low",
+        "The training loop's best network or metrics are not saved yet",
+        "`stabilize` and the scheduled check copy them to `p2p_networks_directory`.",
+        repair="models",
+    ),
+    "MODEL_UNSAVED.failing": Entry(
+        "high",
+        "The training loop's best network or metrics are still only on its node",
+        "`stabilize` copies them to `p2p_networks_directory`, or says why it can't.",
+        "A copy must leave 10 GB free. If the evidence shows no failure, run `schedule` again.",
+        repair="models",
+    ),
+    "MODEL_UNSAVED.lost": Entry(
+        "medium",
+        "A finished model is gone, and has never reached the leader",
+        "Train it again. The scheduled check fetches such models before the next training can overwrite them.",
+        is_over=True,
+    ),
+}

@@ -1,0 +1,91 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Real processes of RingRift's other services, and their files."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import model_copy, training_services
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import services
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layout
+
+
+@pytest.fixture
+def node(tmp_path):
+    (tmp_path / "scripts").mkdir()
+    (tmp_path / layout.TRAINING_LOOP).write_text("import os, time\nos.fork()\ntime.sleep(60)\n")
+    (tmp_path / layout.LOOP_SUPERVISOR).write_text("sleep 60; true\n")
+    observed = ObservedNode({"node_id": "a"}, Files())
+    observed.folder = str(tmp_path)
+    return observed
+
+
+@contextlib.contextmanager
+def started(node, *words):
+    process = subprocess.Popen(words, cwd=node.folder, start_new_session=True)
+    try:
+        time.sleep(0.3)
+        yield process
+    finally:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+
+
+def of_checkout(node):
+    return [service for service in services.probe(node) if service["uses_checkout"]]
+
+
+@pytest.mark.parametrize(
+    ("words", "folder", "metrics"),
+    [
+        ([layout.TRAINING_LOOP], layout.WORK_FOLDER, f"{layout.WORK_FOLDER}/metrics.jsonl"),
+        ([layout.TRAINING_LOOP, "--work-dir=a b"], "a b", "a b/metrics.jsonl"),
+        (["-um", "scripts.minimal_alphazero_loop", "--work-dir", "w", "--log-file", "m.jsonl"], "w", "m.jsonl"),
+    ],
+)
+def test_the_work_folder_is_read_from_the_process(node, tmp_path, words, folder, metrics):
+    (tmp_path / folder).mkdir(parents=True)
+    (tmp_path / folder / layout.PROGRESS).write_text('{"iteration": 3, "sta')
+    with started(node, sys.executable, *words) as process:
+        (service,) = of_checkout(node)
+        assert training_services.using(node.folder) == [process.pid]
+        assert not training_services.using(f"{node.folder}-other")
+    assert (service["pid"], service["work"]["iteration"]) == (process.pid, None)
+    assert (service["work"]["path"], service["work"]["metrics_path"]) == (
+        f"{tmp_path}/{folder}",
+        f"{tmp_path}/{metrics}",
+    )
+
+
+def test_a_supervisor_between_two_starts_holds_the_code(node):
+    with started(node, "bash", layout.LOOP_SUPERVISOR, "--", "python", layout.TRAINING_LOOP) as process:
+        assert [(service["pid"], service["is_active"]) for service in of_checkout(node)] == [(None, True)]
+        assert training_services.using(node.folder) == [process.pid]
+
+
+def test_a_stopped_unit_gets_its_remembered_folder_and_its_last_lines(node, tmp_path):
+    (tmp_path / "unit").write_text(f"[Service]\nStandardOutput=append:{tmp_path}/log\n")
+    (tmp_path / "log").write_text("API_KEY=not-for-the-chat\nCUDA out of memory\n")
+    start = f"{{ path=python ; argv[]=python {tmp_path}/{layout.TRAINING_LOOP} --work-dir ${{DIR}} }}"
+    node.units = {"t.service": {"ExecStart": start, "FragmentPath": f"{tmp_path}/unit", "UnitFileState": "enabled"}}
+    node.parameters["loops"] = [{"path": node.folder, "metrics_path": f"{tmp_path}/log", "unit": "t.service"}]
+    (service,) = of_checkout(node)
+    assert (service["is_enabled"], service["work"]["path"]) == (True, node.folder)
+    assert service["last_lines"][-1] == "CUDA out of memory"
+    assert "not-for-the-chat" not in str(service)
+
+
+def test_a_file_that_is_being_written_is_not_copied(tmp_path):
+    path = tmp_path / "best.pth"
+    with path.open("wb"), pytest.raises(OSError, match="writes it"):
+        model_copy.inspect(str(path), path.stat().st_mtime)
+    with path.open("rb"):
+        assert model_copy.inspect(str(path), path.stat().st_mtime)["size"] == 0
