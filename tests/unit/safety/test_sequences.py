@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _open_tasks
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _leader_rollback
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
@@ -347,3 +349,31 @@ def test_the_exception_for_a_hand_edit_ends_when_a_run_has_replaced_the_edit(pla
     play.failover(THIRD)
     with pytest.raises(Violation, match="leaders"), play.step():
         play.cluster.machines[SECOND].is_forced = True
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_fault", [False, True])
+def test_the_invariant_notices_a_reminder_that_moves_a_node_back(play, monkeypatch, has_fault):
+    if has_fault:
+        monkeypatch.setattr(_open_tasks, "is_obsolete", lambda *_: False)
+        monkeypatch.setattr(_open_tasks, "to_offer", lambda task, _report: task)
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.toggle_maintenance(THIRD)
+    play.update(is_bad=False)
+    play.toggle_maintenance(THIRD)
+    play.git_pull([THIRD])
+    play.systemctl(THIRD, "restart")
+    with pytest.raises(Violation, match="^reminder") if has_fault else contextlib.nullcontext():
+        play.follow_next()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_fault", [False, True])
+def test_the_invariant_notices_a_rollback_that_adds_a_leader(play, monkeypatch, has_fault):
+    if has_fault:
+        monkeypatch.setattr(_leader_rollback, "_has_variable_afterwards", lambda *_: False)
+    play.begin(leader=MAC, by_hand=(), protected=False)
+    play.coordinator_line(SECOND)
+    play.repair()
+    with pytest.raises(Violation, match="leader") if has_fault else contextlib.nullcontext():
+        play.rollback()
