@@ -11,6 +11,9 @@ minor_changes:
     anything.
   - >-
     A check names the entry in RingRift's ``config/node_roles.yaml`` that keeps a GPU from its work.
+  - >-
+    A Mac that keeps dropping the lead for lack of ``RINGRIFT_IS_COORDINATOR`` is reported, and its restart sets the
+    variable.
 breaking_changes:
   - >-
     On today's RingRift, an update of all nodes is refused if the leader can't follow it. Run it on the Mac if that

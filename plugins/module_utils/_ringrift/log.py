@@ -36,6 +36,8 @@ BROKEN_HEARTBEATS = re.compile(
 
 # It logs this when a request forces it to lead.
 FORCED_MESSAGE = "FORCED LEADERSHIP:"
+# A preferred leader without the coordinator's variable logs this at each heartbeat, and leads again seconds later.
+LEAD_CLEARED = "Non-coordinator has self-leadership, clearing"
 # It logs this whenever its leader changes, and gives this reason if it has merely got no lease from the leader.
 LEADER_CHANGE = "LeaderSet"
 LEADER_DROPPED = re.compile(r"leader_id=(\S+)->None, reason=stale_remote_lease")

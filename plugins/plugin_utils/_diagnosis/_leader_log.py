@@ -11,7 +11,14 @@ from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
-from ...module_utils._ringrift.log import EXIT_REASON, PROCESS_START, PROCESS_STOPS, STALL_MESSAGE, TRAINING_IS_OFF
+from ...module_utils._ringrift.log import (
+    EXIT_REASON,
+    LEAD_CLEARED,
+    PROCESS_START,
+    PROCESS_STOPS,
+    STALL_MESSAGE,
+    TRAINING_IS_OFF,
+)
 from .._base._command import Command
 from .._findings._catalogue import DIAGNOSE
 from . import _access_log, _commands
@@ -79,6 +86,8 @@ class LeaderLog(t.NamedTuple):
     last_errors: t.Sequence[LoggedError] = ()
     # The running process has logged that it starts no training.
     is_training_off: bool = False
+    # The running process has dropped the lead, because it lacks the coordinator's variable.
+    drops_lead: bool = False
 
     @property
     def exit_evidence(self) -> list[str]:
@@ -119,6 +128,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         unknown_nodes=_access_log.parse_unknown_nodes(itertools.chain.from_iterable(log.files.values()), started_at),
         last_errors=[logged_errors.masked(error) for error in recent],
         is_training_off=bool(report and _lines_with(TRAINING_IS_OFF, log, started_at)),
+        drops_lead=bool(report and _lines_with(LEAD_CLEARED, log, started_at)),
     )
 
 

@@ -89,6 +89,7 @@ RULES: tuple[Rule, ...] = (
     _voters.check_voter_list,
     _voters.check_quorum,
     _agreement.check_coordinator,
+    _agreement.check_mac_coordinator,
     _agreement.check_forced_leader,
     _agreement.check_preferred_leader,
     _agreement.check_raft,

@@ -15,8 +15,8 @@ Cause = t.Literal[
     "LEADER_DOWN.not_reached", "LEADER_DOWN.silent", "LEADER_DOWN.follows", "LEADER_DOWN.crashes",
     "LEADER_DISAGREEMENT.several", "LEADER_DISAGREEMENT.none", "LEADER_DISAGREEMENT.not_named", "LEADER_UNMANAGED.mac",
     "LEADER_UNMANAGED.other", "RAFT_ELECTS", "LEADER_ASTRAY", "LEADER_FORCED.flag", "LEADER_FORCED.by_requests",
-    "LEADER_FORCED.by_itself", "COORDINATOR_ENV.wrong_node", "COORDINATOR_ENV.missing", "LEADER_UNKNOWN",
-    "LEADER_WITHOUT_STANDBY", "LEADER_NOT_VOTER.unlisted", "LEADER_NOT_VOTER.unfit",
+    "LEADER_FORCED.by_itself", "COORDINATOR_ENV.wrong_node", "COORDINATOR_ENV.missing", "COORDINATOR_ENV.mac",
+    "LEADER_UNKNOWN", "LEADER_WITHOUT_STANDBY", "LEADER_NOT_VOTER.unlisted", "LEADER_NOT_VOTER.unfit",
 ]  # fmt: skip
 
 _QUORUM_LOST = Entry(
@@ -212,6 +212,13 @@ CAUSES: dict[Cause, Entry] = {
         f"{COORDINATOR_VARIABLE} is missing on the node that should lead",
         "`stabilize` sets the variable.",
         repair="configure",
+    ),
+    "COORDINATOR_ENV.mac": Entry(
+        "medium",
+        f"The Mac keeps dropping the lead for a few seconds, because it lacks {COORDINATOR_VARIABLE}",
+        "Run the command on the Mac. It writes the variable into the Mac's agent, and restarts its orchestrator.",
+        "The program that the agent starts may unset the variable.",
+        first=RESTART_NODE,
     ),
     "LEADER_UNKNOWN": Entry(
         "high",

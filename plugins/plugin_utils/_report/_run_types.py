@@ -368,6 +368,8 @@ class MacPlan(t.TypedDict):
     head: str | None
     hosts_source: HostsSource
     autostart: bool | None
+    # As leader, it needs the coordinator's variable even if the hosts file prefers it.
+    needs_variable: bool
     # In an update: the checkout's other programs that still run its earlier code.
     outdated_programs: list[str]
     # In an update: the command that installs the packages which it lacks, or an empty string.

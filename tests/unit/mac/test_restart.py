@@ -35,7 +35,13 @@ def order(mac, leader=None, commit=None, policy="restart", hands_over=None):
     plan = {"pid": 1, "port": mac.port, "leader": leader, "hands_over": hands_over, "commit": commit}
     return {
         "name": mac.name,
-        "plan": {**plan, "revision": "main", "autostart": None, "hosts_source": {"modified": MODIFIED}},
+        "plan": {
+            **plan,
+            "revision": "main",
+            "autostart": None,
+            "needs_variable": False,
+            "hosts_source": {"modified": MODIFIED},
+        },
         "hosts_content": f"preferred_leader: {leader}\n",
         "policy": policy,
         "run_id": "run",
@@ -146,6 +152,15 @@ def test_a_second_leader_steps_down_and_can_lead_again(mac):
     assert (mac.hosts_file.read_text(), mac.hosts_file.stat().st_mtime) == ("preferred_leader: hetzner-1\n", MODIFIED)
     assert not restart(mac).get("failed")
     assert (mac.health()["role"], mac.variable()) == ("leader", "true")
+
+
+def test_a_mac_that_drops_the_lead_gets_the_variable(mac):
+    mac.log_in()
+    steady = order(mac)
+    steady["plan"]["needs_variable"] = True
+    assert VARIABLE not in plistlib.loads(mac.plist.read_bytes())["EnvironmentVariables"]
+    assert not _mac_restart.run_detached(steady).get("failed")
+    assert plistlib.loads(mac.plist.read_bytes())["EnvironmentVariables"][VARIABLE] == "true"
 
 
 def test_the_watchdog_is_only_reloaded_for_a_new_role(mac):

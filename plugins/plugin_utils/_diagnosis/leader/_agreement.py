@@ -11,6 +11,7 @@ import typing as t
 from ....module_utils._cluster import api
 from ....module_utils._cluster.view import ClusterState, View
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
+from ....module_utils._ringrift.log import LEAD_CLEARED
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._advice import ObstacleName
@@ -27,7 +28,7 @@ from ..._observation._facts import (
 )
 from ..._plan import _leader_succession, _raft
 from ..._plan._types import ClusterPlan
-from .. import _cluster_state, _commands, _repairs
+from .. import _cluster_state, _commands, _mac_commands, _repairs
 from .._view import ClusterView, NodeView, for_each_node
 from ..work import _logs
 
@@ -63,6 +64,14 @@ def check_coordinator(node: NodeView) -> t.Iterator[Finding]:
             line = f":{setting['line']}" if setting["line"] else ""
             places.append(f"{setting['location']}{line} sets {COORDINATOR_VARIABLE}={setting['value']}")
         yield _findings.make("COORDINATOR_ENV.wrong_node", node.name, places)
+
+
+def check_mac_coordinator(view: ClusterView) -> t.Iterator[Finding]:
+    """Report a Mac that only leads because its hosts file prefers it, as RingRift's installer leaves it."""
+    name, drops = view.checked_leader, view.leader_log.drops_lead
+    if name and drops and name == view.cluster["preferred_leader"] and _mac_commands.is_mac(name, view.cluster):
+        evidence = [f"its log has `{LEAD_CLEARED}`"]
+        yield _findings.make("COORDINATOR_ENV.mac", name, evidence, first=_mac_commands.restart(name))
 
 
 @for_each_node

@@ -24,9 +24,11 @@ class Edit(t.NamedTuple):
     modified: float | None = None
 
 
-def role_variables(agent: Agent, leads: bool) -> dict[str, str]:
+def role_variables(agent: Agent, leads: bool, needs_variable: bool = False) -> dict[str, str]:
     """Return the change without which the agent's variable would contradict the role."""
     current = agent.environment.get(COORDINATOR_VARIABLE)
+    if leads and needs_variable and current is None:
+        return {COORDINATOR_VARIABLE: "true"}
     # Without the variable, the hosts file makes the Mac lead. An empty value overrides RingRift's own `.env` files, and
     # still lets the Mac's role in the hosts file keep heavy work off it.
     if (current is None or is_true(current)) if leads else (current is not None and not is_true(current)):

@@ -19,7 +19,7 @@ from ..._base._request import Playbook
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
 from ..._findings import _catalogue
-from ..._observation import _facts, _version_text
+from ..._observation import _facts, _features, _version_text
 from ..._report import _job_text, _request
 from ..._report._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..evaluate import _job_risks, _run_plan
@@ -31,6 +31,7 @@ from ._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
 _REPAIRS: dict[_catalogue.Cause, str] = {
     "NO_WORK.refused": "so that it reads the hosts file again",
     "NO_WORK.mac_switch": "so that it follows orchestrator_autostart",
+    "COORDINATOR_ENV.mac": "so that it keeps the lead",
     "LEADER_DOWN.exited": "so that the cluster has a leader",
     "LEADER_DOWN.follows": "so that the cluster has a leader",
     "LEADER_UNMANAGED.mac": "so that it no longer acts as a second leader",
@@ -217,6 +218,10 @@ class _Decision:
     def _leads(self) -> bool:
         return self.name in self.survey.leaders
 
+    def _has(self, cause: _catalogue.Cause) -> bool:
+        findings = self.run_plan["before"]["findings"]
+        return any(item["cause_name"] == cause and item["node"] == self.name for item in findings)
+
     def _plan(self, reason: str, mac: LocalMac | None, found: MacObstacle | None) -> MacPlan:
         return {
             "reason": reason,
@@ -233,6 +238,8 @@ class _Decision:
             "head": mac.checkout.head if mac and mac.checkout else None,
             "hosts_source": self.source,
             "autostart": self.run_plan.get("autostart"),
+            "needs_variable": self._has("COORDINATOR_ENV.mac")
+            or _features.of_cluster(self.survey.observations).has_work_switches,
             "outdated_programs": list(mac.outdated_programs) if mac and self.commit else [],
         }
 
@@ -278,8 +285,7 @@ class _Decision:
             has_commit = mac.checkout is not None and mac.checkout.position == "same"
             if not (has_commit and mac.runs_checkout):
                 return "so that it runs the nodes' code"
-            causes = (item["cause_name"] for item in self.run_plan["before"]["findings"] if item["node"] == self.name)
-            return _REPAIRS["NO_WORK.mac_switch"] if "NO_WORK.mac_switch" in causes else ""
+            return _REPAIRS["NO_WORK.mac_switch"] if self._has("NO_WORK.mac_switch") else ""
         if mac.pid is None and self.leader == self.name:
             return _REPAIRS["LEADER_DOWN.exited"]
         for finding in self.run_plan["before"]["findings"]:

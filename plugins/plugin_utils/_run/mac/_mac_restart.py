@@ -137,7 +137,8 @@ class _Restart:
         path, modified = _local_mac.hosts_file_of(self.agent), self.plan["hosts_source"]["modified"]
         edits = [_mac_files.hosts_edit(path, self.order["hosts_content"], modified)]
         for agent in (self.agent, *self.watchdogs):
-            role = _mac_files.role_variables(agent, self._leads()) if self.plan["leader"] else {}
+            needs_variable = agent is self.agent and self.plan["needs_variable"]
+            role = _mac_files.role_variables(agent, self._leads(), needs_variable) if self.plan["leader"] else {}
             switches = _mac_files.switch_variables(agent, self.plan["autostart"]) if agent is self.agent else {}
             edits.append(_mac_files.agent_edit(agent, {**role, **switches}))
         needed = list(filter(None, edits))

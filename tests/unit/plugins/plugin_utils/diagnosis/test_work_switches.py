@@ -3,12 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Today's RingRift starts no work by default. That is named once, and is no fault if the operator has chosen it."""
 
+import time
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import (
     SELFPLAY_SWITCH,
     TRAINING_SWITCH,
     WORK_SWITCHES,
 )
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.log import LEAD_CLEARED
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _work_switches
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline
@@ -118,3 +121,16 @@ def test_off_only_needs_variables_where_something_switches_on():
 )
 def test_the_mac_gets_the_setting_of_most_nodes(settings, expected):
     assert _work_switches.for_unmanaged(settings) is expected
+
+
+@pytest.mark.parametrize(("age", "expected"), [(20, ["COORDINATOR_ENV.mac"]), (900, [])])
+def test_a_mac_that_drops_the_lead_gets_its_restart(age, expected):
+    cluster = idle_cluster()
+    stamp = time.strftime("%Y-%m-%d %H:%M:%S,000", time.localtime(cluster.now - age))
+    lines = {"/tmp/p2p.log": [f"{stamp} - heartbeat_loop_mixin - INFO - [HeartbeatLoop] {LEAD_CLEARED}"]}
+    log = LocalLog(cluster.now, lines, is_running=True, switches={})
+    cluster.said[MAC]["uptime_seconds"] = 600.0
+    cluster.check(**setting(False), local_logs={MAC: log})
+    found = [item for item in cluster.report["after"]["findings"] if item["code"] == "COORDINATOR_ENV"]
+    assert [item["cause_name"] for item in found] == expected
+    assert all(item["first"].endswith(f"restart -l {MAC}") for item in found)
