@@ -80,12 +80,14 @@ def diagnose(
 
 def _with_possible_repairs(findings: t.Sequence[Finding], view: ClusterView) -> list[Finding]:
     """Return the findings without the repairs that this run may not make, or that would not help."""
-    allowed: dict[Code, bool] = {
-        "RIVAL_MANAGER": view.context.disable_rivals,
-        "LEADER_FORCED": view.context.reset_leader or not view.state["leader_agreed"],
-    }
+
+    def is_allowed(finding: Finding) -> bool:
+        if finding["code"] == "RIVAL_MANAGER":
+            return finding["node"] in view.context.disable_rivals
+        return finding["code"] != "LEADER_FORCED" or view.context.reset_leader or not view.state["leader_agreed"]
+
     permitted = [
-        finding if allowed.get(finding["code"], True) else _findings.without_repair(finding)
+        finding if is_allowed(finding) else _findings.without_repair(finding)
         for finding in _voters.with_replacements(findings, view)
     ]
     return _repairs.without_futile_repairs(_failed_probes.without_blind_repairs(permitted, view), view.observed)

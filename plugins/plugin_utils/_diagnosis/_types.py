@@ -42,7 +42,7 @@ class DiagnosisContext(t.NamedTuple):
     views: Views = {}
     # The result of a second check of who leads, if there was one.
     leaders: StabilityResult | None = None
-    disable_rivals: bool = False
+    disable_rivals: t.Container[str | None] = ()
     reset_leader: bool = False
     token_given: bool = False
     # The nodes among `invalid` that have exceeded the time limit.

@@ -14,6 +14,7 @@ if os.geteuid() != 0:
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import HEALER_SWITCHES
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Run
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 
 pytestmark = pytest.mark.slow
@@ -113,4 +114,15 @@ def test_a_watchdog_stays_disabled_until_the_removal(option, is_disabled):
         operator.type(f"{PLAY}restart.yml -l {WORKER}")
         assert (CRON_LINE not in table.read_text().splitlines(True)) is is_disabled, operator.transcript()
         operator.type(f"{PLAY}uninstall.yml")
+        assert table.read_text() == CRON_LINE
+
+
+def test_one_node_can_keep_its_watchdog():
+    with simulation.at_work() as operator:
+        table = operator.cluster.folder / WORKER / "etc/cron.d/p2p"
+        table.parent.mkdir(exist_ok=True)
+        table.write_text(CRON_LINE)
+        run = Run(operator.cluster, simulation.parse(SETUP))
+        run.hostvars[WORKER]["orchestrator_disable_rivals"] = False
+        assert status(run.execute()) == "done"
         assert table.read_text() == CRON_LINE

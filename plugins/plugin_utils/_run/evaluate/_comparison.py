@@ -35,7 +35,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         lost_long=inputs.lost_long,
         views=inputs.outside,
         leaders=inputs.leaders,
-        disable_rivals=any(node.settings["disable_rivals"] for node in nodes.values()),
+        disable_rivals={name for name, node in nodes.items() if node.settings["disable_rivals"]},
         reset_leader=any(node.settings["reset_leader"] for node in nodes.values()),
         token_given=any(node.settings["cluster_token"] for node in nodes.values()),
         unfiltered={name: _pending.missing_firewall(node) for name, node in nodes.items()},

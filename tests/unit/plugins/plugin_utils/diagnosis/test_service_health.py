@@ -93,7 +93,7 @@ def test_a_second_orchestrator_is_reported_but_not_a_child_process():
 def test_an_orchestrator_that_would_not_start_after_a_reboot_is_reported(changes, reported):
     service = {"manager": "systemd", "name": "p2p", "installed": True, "enabled": False, "active": False, "log": []}
     changes = {**changes, "service": {**service, **changes.get("service", {})}}
-    found = diagnose({"gpu1": observation("gpu1", **changes)}, disable_rivals=True)["findings"]
+    found = diagnose({"gpu1": observation("gpu1", **changes)}, disable_rivals=["gpu1"])["findings"]
     commands = [item["first"] for item in found if item["code"] == "NOT_ENABLED"]
     assert commands == (["ansible NODE -b -m command -a 'systemctl enable p2p'"] if reported else [])
 

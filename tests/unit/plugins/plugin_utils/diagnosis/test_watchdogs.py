@@ -14,7 +14,7 @@ def test_watchdogs_are_only_disabled_on_request():
     assert not result["findings"][0]["repairable"] and not result["problems"] and result["work"]["configure"] == []
     # The run has nothing to do, but the cluster is not healthy.
     assert not result["healthy"] and result["problems"] == []
-    result = diagnose({"gpu1": observation("gpu1", rivals=rival)}, disable_rivals=True)
+    result = diagnose({"gpu1": observation("gpu1", rivals=rival)}, disable_rivals=["gpu1"])
     assert result["findings"][0]["repairable"] and result["work"]["configure"] == ["gpu1"] and not result["healthy"]
 
 
@@ -36,13 +36,13 @@ def test_a_watchdog_that_an_earlier_run_paused_is_not_reported():
             "held": True,
         }
     ]
-    result = diagnose({"gpu1": observation("gpu1", rivals=left)}, disable_rivals=True)
+    result = diagnose({"gpu1": observation("gpu1", rivals=left)}, disable_rivals=["gpu1"])
     assert codes(result, "gpu1") == [] and result["healthy"]
 
 
 def test_the_training_pipelines_manager_is_reported_but_not_touched():
     manager = [{"kind": "pipeline", "name": "master-loop.service", "location": "/etc/systemd/system/x", "active": True}]
-    result = diagnose({"gpu1": observation("gpu1", rivals=manager)}, disable_rivals=True)
+    result = diagnose({"gpu1": observation("gpu1", rivals=manager)}, disable_rivals=["gpu1"])
     assert codes(result, "gpu1") == ["PIPELINE_MANAGER"] and result["work"]["configure"] == [] and result["healthy"]
     assert "RINGRIFT_P2P_MAX_FAILURES" in result["findings"][0]["remedy"]
 
