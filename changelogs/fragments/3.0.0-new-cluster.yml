@@ -1,5 +1,9 @@
 ---
+major_changes:
+  - "``setup.yml`` turns empty machines into a cluster, without options. It lists all that only you can do, takes the code from the checkout that holds
+    the hosts file, creates the token, and starts the leader first. A Mac without a launchd agent gets one."
 minor_changes:
+  - A new node gets the cluster's token from RingRift's file on the controller, so a vault is optional.
   - An installation chooses a Python that meets RingRift's ``requires-python``, also in ``/opt/conda``. It keeps the machine's PyTorch only if an
     array passes through the GPU, and otherwise installs the pinned one. A failure gets advice by its cause.
   - A run repairs the cluster before it installs RingRift, and holds no lease during an installation.

@@ -46,11 +46,15 @@ sys.path.insert(0, os.path.join(topology.ROOT, "playbooks", "collections"))
 sys.dont_write_bytecode = True
 # The stand-in's heartbeats lie up to 110 of RingRift's seconds apart.
 WINDOW = 130 * topology.FIELD_SCALE
-# What checks read of a PyTorch with CUDA.
-TORCH = {
-    "__init__.py": "from . import cuda, version\n\n__version__ = version.__version__\n",
-    "version.py": '__version__ = "2.9.1+cu128"\ncuda = "12.8"\n',
-    "cuda.py": 'import os\n\n\ndef is_available():\n    return os.path.exists("/dev/nvidia0")\n',
+# What checks and installations use of NumPy, and of a PyTorch with CUDA.
+PACKAGES = {
+    "numpy/__init__.py": "ones = lambda shape, dtype: 1\nallclose = lambda actual, expected: actual == expected\n",
+    "torch/__init__.py": (
+        "from . import cuda, version\n\n__version__ = version.__version__\n\n\nclass from_numpy(int):\n"
+        "    to = cpu = numpy = lambda self, *device: self\n    __matmul__ = lambda self, other: from_numpy(2)\n"
+    ),
+    "torch/version.py": '__version__ = "2.9.1+cu128"\ncuda = "12.8"\n',
+    "torch/cuda.py": 'import os\n\n\ndef is_available():\n    return os.path.exists("/dev/nvidia0")\n',
 }
 
 
@@ -78,7 +82,7 @@ def _plain_files(node, host_key=inventory.HOST_KEY):
         ),
     ]
     # An installation would download PyTorch on a machine that has none, and the lab has no package index.
-    result += [archive.File(f"{image.PACKAGES}/torch/{name}", text) for name, text in TORCH.items()]
+    result += [archive.File(f"{image.PACKAGES}/{name}", text) for name, text in PACKAGES.items()]
     if node.has_gpu:
         program = "#!/usr/bin/env python3\n" + inventory.read(topology.NVIDIA_SMI)
         result.append(archive.File("/usr/bin/nvidia-smi", program, mode=0o755))

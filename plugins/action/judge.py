@@ -45,7 +45,7 @@ from ..plugin_utils._run.inputs import (
     _task_context,
     _voter_hosts_files,
 )
-from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_healers, _mac_plan
+from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_healers, _mac_plan, _new_leader
 
 OPTIONS = {"observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK}}
 
@@ -281,6 +281,9 @@ class _Check:
         cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)
         dropping = {name for name, result in self.observed.items() if result.get("drops_connections")}
         inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed), dropping))
+        may_run_code = not (state.only_diagnoses or inputs.check_mode or inputs.final or state.first_pass)
+        observations, is_setup = _inputs.observations(self.observed), state.request.task == "setup"
+        inputs = inputs._replace(controller=_new_leader.read_controller(cluster, observations, is_setup, may_run_code))
         if state.request.leader:
             inputs = inputs._replace(controller_mac=_mac_check.controller_mac(state, cluster, limit))
         keeps_nodes = False
@@ -331,7 +334,7 @@ class _Check:
         if saved_plan and (differences := self._beyond_saved_plan(run_plan)):
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}"] if saved_plan and not run_plan.get("refusals") else []
-        if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations"))):
+        if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations", "founding"))):
             return run_plan, lines
         # The Macs and the installations have lines of their own.
         plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}, "installations": {}}, self.observed)

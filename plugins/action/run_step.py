@@ -13,6 +13,7 @@ _versions.require()
 from ..plugin_utils._run.steps import (
     _begin,
     _bundle,
+    _found_cluster,
     _preflight,
     _restart_mac,
     _schedule_check,
@@ -33,6 +34,8 @@ class ActionModule(StepAction):
         "begin": _begin.Begin,
         "status": _status.Status,
         "restart_mac": _restart_mac.RestartMac,
+        "create_token": _found_cluster.CreateToken,
+        "start_leader": _found_cluster.StartLeader,
         "set_up_controller": _set_up_controller.SetUpController,
         "schedule": _schedule_check.ScheduleCheck,
         "report": _write_report.WriteReport,

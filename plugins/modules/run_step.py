@@ -26,12 +26,15 @@ options:
       - V(begin) reads the hosts file, validates the settings, and builds the request.
       - V(status) formats the table of nodes.
       - V(restart_mac) restarts the orchestrator of the Mac that is the controller.
+      - V(create_token) creates the token of a new cluster, and V(start_leader) starts its leader if that is this Mac.
       - V(set_up_controller) creates the settings file, or removes the scheduled check when uninstalling.
       - V(schedule) tries and installs the scheduled check, and V(unschedule) removes it.
       - V(report) sends the alerts, and writes the report and the audit log.
       - V(bundle) packs the files of a run into one archive, with secrets and addresses masked.
     type: str
-    choices: [preflight, begin, status, restart_mac, set_up_controller, schedule, unschedule, report, bundle]
+    choices:
+      [preflight, begin, status, restart_mac, create_token, start_leader,
+       set_up_controller, schedule, unschedule, report, bundle]
     required: true
 """
 

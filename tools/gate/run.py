@@ -100,7 +100,14 @@ TEST = Run(
 # Some parts run alone. In `lost_voters`, a single slow response of a voter counts as lost quorum, so no other lab may
 # delay it. It is first, so that a machine that is too slow shows within minutes. The slow unit tests use both cores.
 TEST_ALL = Run(
-    (scenario("leader", 21), scenario("one_run", 7), scenario("sources", 4), scenario("upgrade", 5), *IN_EVERY_RUN),
+    (
+        scenario("leader", 21),
+        scenario("one_run", 7),
+        scenario("sources", 4),
+        scenario("upgrade", 5),
+        scenario("new_cluster", 5),
+        *IN_EVERY_RUN,
+    ),
     (make("unit-slow", PASSED, 300)._replace(isolated=True), WITHOUT_PROC),
     90 * 60,
     fillers=(*LINT, make("sanity", r"Running sanity test", 20)._replace(in_background=True)),

@@ -104,20 +104,26 @@ def _interpreter(node: ObservedNode, path: str) -> MachinePython | None:
 
 def origin(repository: Repository) -> Origin | None:
     """Report the repository from which a checkout was cloned. A credential in its URL never leaves the node."""
+    subfolder = os.path.relpath(repository.path, repository.tree)
+    required = pythons.requirement(repository.files.text(f"{repository.path}/{pythons.PROJECT_FILE}"))
     try:
-        url = repository.git("config", "--get", "remote.origin.url")
-        parts = urllib.parse.urlsplit(url)
+        found = describe_origin(repository.git("config", "--get", "remote.origin.url"), subfolder, required)
     except (ReleaseError, ValueError):
         return None
-    public_url = url
+    is_stored = repository.files.exists(f"{repository.tree}/.git/{CREDENTIALS}")
+    return {**found, "has_credential": found["has_credential"] or is_stored}
+
+
+def describe_origin(url: str, subfolder: str, required_python: str) -> Origin:
+    """Return an origin without the credential in its URL. Raises ValueError."""
+    public_url, parts = url, urllib.parse.urlsplit(url)
     if parts.netloc:
         # SSH needs the user's name. With HTTP, that name may be a token.
         user = f"{parts.username}@" if parts.username and "ssh" in parts.scheme else ""
         public_url = f"{parts.scheme}://{user}{parts.netloc.rpartition('@')[2]}{parts.path}"
-    subfolder = os.path.relpath(repository.path, repository.tree)
     return {
         "url": public_url,
-        "has_credential": public_url != url or repository.files.exists(f"{repository.tree}/.git/{CREDENTIALS}"),
+        "has_credential": public_url != url,
         "subfolder": "" if subfolder == "." else subfolder,
-        "required_python": pythons.requirement(repository.files.text(f"{repository.path}/{pythons.PROJECT_FILE}")),
+        "required_python": required_python,
     }

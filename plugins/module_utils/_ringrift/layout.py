@@ -13,6 +13,8 @@ HOSTS_FILE = "config/distributed_hosts.yaml"
 # Its entries under `nodes` override the roles in the hosts file.
 ROLES_FILE = "config/node_roles.yaml"
 STATE_FOLDER = "p2p_state"
+# These patterns match the saved peers, votes and jobs, which a new cluster must not take over from a former one.
+SAVED_STATE = (f"{STATE_FOLDER}/*", "data/raft/*", "data/raft_work_queue.dump", "data/work_queue.db*")
 # Only today's RingRift has this file. It came with the required token, and with listening only on Tailscale.
 ACCESS_POLICY = "scripts/p2p/access_policy.py"
 MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", SCRIPT)

@@ -16,7 +16,7 @@ Cause = t.Literal[
     "NO_ORCHESTRATOR.new", "NO_ORCHESTRATOR.lacks_tools", "NO_ORCHESTRATOR.no_repository", "NO_ORCHESTRATOR.unfinished",
     "NO_ORCHESTRATOR.shared_folder", "NO_ORCHESTRATOR.folder", "NO_ORCHESTRATOR.disk", "NO_ORCHESTRATOR.network",
     "NO_ORCHESTRATOR.access", "NO_ORCHESTRATOR.revision", "NO_ORCHESTRATOR.python", "NO_ORCHESTRATOR.packages",
-    "NO_ORCHESTRATOR.pytorch", "NO_ORCHESTRATOR.key_file",
+    "NO_ORCHESTRATOR.pytorch", "NO_ORCHESTRATOR.key_file", "NO_ORCHESTRATOR.token",
     "NO_ORCHESTRATOR.voter", "SAME_MACHINE", "STARTED_ELSEWHERE", "NOT_STARTED", "BUSY", "PAUSED",
     "MAINTENANCE.by_setting", "MAINTENANCE.by_file", "MAINTENANCE.forgotten_file", "EMBEDDED_ORCHESTRATOR",
 ]  # fmt: skip
@@ -116,8 +116,8 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "NO_ORCHESTRATOR.lacks_tools": Entry(
         "high",
-        "RingRift can't be installed, because the machine lacks programs",
-        "Install them, and run `stabilize`.",
+        "RingRift can't be installed, because the machine lacks programs or Tailscale",
+        "Install them. Then run this again.",
         first=node_command("apt-get install -y git lsof procps python3-venv rsync", "changes"),
     ),
     "NO_ORCHESTRATOR.no_repository": Entry(
@@ -154,6 +154,10 @@ CAUSES: dict[Cause, Entry] = {
     "NO_ORCHESTRATOR.key_file": _cannot_install(
         "`orchestrator_repository_key_file` is set, and no run copies a private key to a node",
         "Remove that setting. If the repository is private, give the machine's user a deploy key.",
+    ),
+    "NO_ORCHESTRATOR.token": _cannot_install(
+        "the machine would lack the cluster's token",
+        "Copy a node's /etc/ringrift/cluster_auth_token to this machine, or set `orchestrator_cluster_token`.",
     ),
     "NO_ORCHESTRATOR.revision": _cannot_install(
         "the repository lacks the code", "Push the commit, or set `orchestrator_revision` or `orchestrator_repository`."

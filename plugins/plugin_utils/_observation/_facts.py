@@ -106,6 +106,11 @@ def has_started(observation: Observation) -> bool:
     return bool(observation["written"]["generation"] or observation["service"]["installed"] or observation["processes"])
 
 
+def is_fresh(observation: Observation) -> bool:
+    """Return whether a run has installed the node, and it has never started."""
+    return bool(observation["orchestrator"]["base_python"]) and not has_started(observation)
+
+
 def unknown_preferred_leader(cluster: Cluster, observations: Observations) -> str | None:
     """Return the preferred leader if it is not in the hosts file and no node sees it.
 

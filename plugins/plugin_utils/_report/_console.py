@@ -40,7 +40,8 @@ class Stage(t.NamedTuple):
 StageName = t.Literal[
     "Check the inventory", "Observe", "Show the plan", "Prepare", "Restart", "Prepare the rollback",
     "Roll back", "Plan", "Verify", "Restart the Mac", "Fetch missing models", "Finish the task", "Report",
-    "Install RingRift", "Wait for jobs",
+    "Install RingRift", "Start the leader",
+    "Wait for jobs",
     "Pause or resume the runs", "Pack the files of a run for support", "Show the status",
     "Schedule the check", "Fetch the hosts file",
 ]  # fmt: skip
@@ -59,6 +60,7 @@ STAGES: dict[StageName, Stage] = {
     "Finish the task": Stage("finishing", ""),
     "Report": Stage("reporting", ""),
     "Install RingRift": Stage("installing", "installed"),
+    "Start the leader": Stage("starting the leader", ""),
     "Wait for jobs": Stage("jobs", ""),
     "Pause or resume the runs": Stage("querying the voters", ""),
     "Pack the files of a run for support": Stage("packing", ""),

@@ -129,17 +129,20 @@ def commit_changes(run_plan: RunPlan, observations: Observations) -> list[str]:
 
 
 def installations(run_plan: RunPlan) -> list[str]:
-    """List the code that empty machines get."""
+    """List the code that empty machines get, and what the controller does for a new cluster."""
     texts = []
     for name, item in run_plan.get("installations", {}).items():
         note = ", without the other nodes' credential" if item["omits_credential"] else ""
         # Ansible hides every text that comes from a vault.
         repository = mask_secrets(item["repository"], mask_placeholder="the repository in your vault")
         texts.append((name, f"RingRift {item['revision'][:12]} from {repository}{note}"))
-    return [
-        f"install  {_text.compact_names(names)}: {_text.one_line(text)}"
-        for names, text in _console.group_by_text(texts)
-    ]
+    groups, founding = _console.group_by_text(texts), run_plan.get("founding")
+    steps = [f"install  {_text.compact_names(names)}: {text}" for names, text in groups]
+    if founding and founding["new_token_file"]:
+        steps.append(f"token    create {founding['new_token_file']}, and give it to every node")
+    if founding and (mac := founding["mac"]):
+        steps.append(f"leader   start {mac['name']} first{'' if mac['has_agent'] else ', with a new launchd agent'}")
+    return [_text.printable(step, lines=False) for step in steps]
 
 
 def switched_off(run_plan: RunPlan, observations: Observations) -> list[str]:

@@ -47,6 +47,8 @@ def collect(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], policy: 
     for name, installation in run_plan.get("installations", {}).items():
         restarts.append(name)
         commits[name] = installation["revision"]
+    if "founding" in run_plan and (first := run_plan["founding"]["mac"]):
+        restarts.append(first["name"])
     for name, mac in run_plan.get("macs", {}).items():
         if mac["reason"] and not mac["obstacle"]:
             restarts.append(name)

@@ -66,6 +66,11 @@ def sentence(report: Report) -> str:
         return "There was nothing to roll back." if run["rollback"] else "The run had nothing to do."
     state = {"done": "is done", "failed": "has failed"}.get(outcome, "is not finished")
     count = _count(goal, progress) if progress and goal and not request.leader else ""
+    if progress and "version" in progress and outcome == "done":
+        after = report["after"]
+        count = (
+            f"{after['connected']} of {after['expected']} nodes run {progress['version']}, and {after['leader']} leads"
+        )
     names = _text.compact_names(remaining(report)) if outcome == "unfinished" else ""
     text = f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}"
     kept = _text.compact_names(progress.get("kept", ())) if progress else ""

@@ -376,6 +376,26 @@ class MacPlan(t.TypedDict):
     install: str
 
 
+class MacStart(t.TypedDict):
+    """The first start of the leader, if it is the Mac that is the controller."""
+
+    name: str
+    port: int
+    # These are for its agent, unless it has one.
+    has_agent: bool
+    folder: str
+    python: str
+    token_file: str | None
+    peers: list[str]
+
+
+class Founding(t.TypedDict):
+    """What the controller does before the nodes of a new cluster start."""
+
+    new_token_file: str | None
+    mac: MacStart | None
+
+
 class ModelFetch(t.TypedDict):
     """The missing models that a run copies to the leader's machine."""
 
@@ -397,6 +417,11 @@ class OptionalPart(t.TypedDict, total=False):
     requirements: list[str]
     # The empty machines that get RingRift after the repairs (`_second_pass`).
     installations: dict[str, PlannedInstallation]
+    founding: Founding
+    # No managed node has ever started.
+    is_new_cluster: bool
+    # The file on the controller that has the token, for nodes without `orchestrator_cluster_token`.
+    token_file: str
     # The run adds a machine or corrects which work a node gets, which the leader only learns at its start.
     changes_workers: bool
     trial: TrialPart

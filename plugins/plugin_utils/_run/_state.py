@@ -124,6 +124,11 @@ class RunState:
         self.continues: str | None = variables.get(CONTINUES)
         # After the installations, the run makes a second pass. This is the ID of the first, which has a report too.
         self.first_pass: str | None = variables.get("__p2p_first_pass") or None
+        # What the controller has done for a new cluster between the passes.
+        self.founding: dict[StepName, TaskResult] = {
+            "token_created": variables.get("__p2p_token_created") or {},
+            "restarted": variables.get("__p2p_leader_started") or {},
+        }
         # The failure or refusal that has ended the work early.
         self.stopped: TaskResult = variables.get("p2p_stopped") or {}
         self.health_wait: HealthResult = variables.get("p2p_waited") or {}
@@ -249,6 +254,7 @@ class RunState:
             name for name, node in self.nodes.items() if any(step.get("changed") for step in node.final_steps.values())
         ]
         on_controller: dict[StepName, TaskResult] = {
+            **self.founding,
             "hosts_edited": self.hosts_edit,
             "leader_edited": self.leader_edit,
             "settings_created": self.controller_setup,

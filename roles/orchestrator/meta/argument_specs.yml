@@ -146,8 +146,8 @@ argument_specs:
         default: false
       orchestrator_cluster_token:
         description:
-          - The cluster's token. Set it for all nodes or for none. If it is empty, a node only has a token if its original
-            startup configuration does.
+          - The cluster's token. Set it for all nodes or for none. If it is empty, a node keeps the token of its original
+            startup configuration, and a new node gets the cluster's token from RingRift's file on the controller.
           - Once a run has given the token to a node, runs without the token skip that node, unless
             they check all connected nodes and none uses a token.
         type: raw

@@ -43,7 +43,7 @@
     node_id: "{{ item }}"
     port: "{{ hostvars[item].p2p_port | default(omit, true) }}"
     path: "{{ hostvars[item].p2p_path | default(omit, true) }}"
-    probes: [disk, files, orchestrator, processes, resources, service]
+    probes: [disk, files, orchestrator, processes, resources, service, token]
   loop: "{{ p2p_unheard.others }}"
   delegate_to: "{{ item }}"
   run_once: true

@@ -7,6 +7,24 @@
   ansible.builtin.include_role: {name: ringrift.p2p.orchestrator, tasks_from: install}
   when: inventory_hostname in __p2p_judged.installations | default({})
 
+- name: Create the token of a new cluster on the controller
+  ringrift.p2p.run_step:
+    step: create_token
+  run_once: true
+  ignore_errors: true  # then no node starts, and the report has the reason
+  register: __p2p_token_created
+  when: __p2p_judged.founding.new_token_file | default(none) is not none
+
+- name: Start the leader
+  ringrift.p2p.run_step:
+    step: start_leader
+  run_once: true
+  ignore_errors: true  # then no node starts, and the report has the reason
+  register: __p2p_leader_started
+  when:
+    - __p2p_judged.founding.mac | default(none) is not none
+    - __p2p_token_created is succeeded
+
 - name: Remember the first pass
   ansible.builtin.set_fact:
     __p2p_first_pass: "{{ p2p_begun.run.id }}"
@@ -40,4 +58,6 @@
   ansible.builtin.set_fact:
     __p2p_first_pass: ""
     __p2p_installed: {}
+    __p2p_leader_started: {}
+    __p2p_token_created: {}
   run_once: true

@@ -62,6 +62,11 @@ def daemon_command(observation: Observation, userspace: bool) -> list[str] | Non
 
 def join_command(observation: Observation) -> Command:
     """Return the command with which the operator puts this kind of machine on Tailscale."""
+    return _findings.script_on_node(join_script(observation), "changes")
+
+
+def join_script(observation: Observation) -> str:
+    """Return the shell script of `join_command`."""
     tailscale, steps = observation["overlay"], []
     if not tailscale["installed"]:
         steps.append("curl -fsSL https://tailscale.com/install.sh | sh;")
@@ -70,7 +75,20 @@ def join_command(observation: Observation) -> Command:
         steps.append(
             "systemctl enable --now tailscaled;" if has_systemd else "setsid tailscaled >/dev/null 2>&1 & sleep 3;"
         )
-    return _findings.script_on_node(" ".join([*steps, "tailscale up --auth-key=<key>"]), "changes")
+    return " ".join([*steps, "tailscale up --auth-key=<key>"])
+
+
+def why_not_joinable(observation: Observation, host: Host) -> str | None:
+    """Return why an empty machine's Tailscale would keep today's RingRift from working there."""
+    tailscale, expected = observation["overlay"], _expected_address(host) or ""
+    if is_missing(observation) or (tailscale["daemon"] and (tailscale["expired"] or tailscale["state"] in STATES)):
+        return "it is not on Tailscale, and RingRift only listens there"
+    if cannot_claim_work(observation, host):
+        return "its tailscaled runs in userspace, and RingRift needs a network interface"
+    own = {*tailscale["addresses"], *_interface_addresses(observation)}
+    if addresses.is_ip_address(expected) and expected not in own and not _is_unknown(observation):
+        return f"its {ADDRESS_KEY} in the hosts file, {expected}, is not its Tailscale address"
+    return None
 
 
 def cannot_claim_work(observation: Observation, host: Host) -> bool:

@@ -37,7 +37,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         leaders=inputs.leaders,
         disable_rivals={name for name, node in nodes.items() if node.settings["disable_rivals"]},
         reset_leader=any(node.settings["reset_leader"] for node in nodes.values()),
-        token_given=any(node.settings["cluster_token"] for node in nodes.values()),
+        token_given=not desired.tokens.keys().isdisjoint(nodes),
         unfiltered={name: _pending.missing_firewall(node) for name, node in nodes.items()},
         maintenance=survey.in_maintenance,
         not_installed={name: decision.finding for name, decision in desired.not_installed.items()},

@@ -14,11 +14,11 @@ from ..._hosts_file import _file_findings, _hosts_edit
 from ..._node_files import _checkout_update
 from ..._node_files._desired_state import DesiredNode
 from ..._node_files._types import CodeUpdate, NodeSettings
-from ..._observation import _failure_detector, _services
+from ..._observation import _facts, _failure_detector, _services
 from ..._plan import _leader_succession, _plan, _raft, _voter_change
 from ..._plan._types import ClusterPlan
 from ..inputs import _inputs
-from . import _installation, _protect
+from . import _cluster_token, _installation, _protect
 from ._desired_nodes import ReleaseFinder, SettingsReader, desired_nodes
 from ._survey import Survey
 
@@ -41,6 +41,9 @@ class DesiredCluster(t.NamedTuple):
     protected_by_restart: t.Collection[str]
     # See `_installation.awaits_peers`.
     awaits_peers: bool
+    # The tokens that the operator has set, and the file on the controller that has the cluster's.
+    tokens: t.Mapping[str, str]
+    token_file: str | None
 
 
 def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> DesiredCluster:
@@ -48,7 +51,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     inputs, source = survey.inputs, survey.cluster["source"]
     plan = _cluster_plan(survey)
     successor = _successor(survey, plan)
-    for name in _voters_to_disable_raft(survey, plan, successor):
+    for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_raft_voters(survey, plan)}:
         plan["nodes"][name]["without_raft"] = True
 
     requested = survey.repairs.edits(plan["edits"]) if survey.may_edit_file else {}
@@ -57,6 +60,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     # look outdated.
     content = _hosts_edit.edit(survey.text, {} if inputs.final else edits, source).content.decode("utf-8")
 
+    token_file = _cluster_token.file_of(survey)
     desired = desired_nodes(
         survey.cluster,
         plan,
@@ -66,6 +70,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         find_release,
         functools.partial(_installation.decide, survey),
         functools.partial(_code_change, survey),
+        inputs.controller.tokens.get(token_file or "", ""),
     )
     errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey, desired.nodes.values())]
     if errors:
@@ -86,6 +91,8 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         desired.not_installed,
         unprotected.keys(),
         _installation.awaits_peers(survey.members, desired.not_installed),
+        desired.tokens,
+        token_file,
     )
 
 
@@ -144,6 +151,13 @@ def _successor(survey: Survey, plan: ClusterPlan) -> str | None:
     if name != survey.cluster["preferred_leader"] and not replaces_leader:
         return None
     return None if _leader_succession.has_taken_over(survey.observations[name]) else name
+
+
+def _new_raft_voters(survey: Survey, plan: ClusterPlan) -> list[str]:
+    """Return the voters that have just been installed. Without Raft from their first start, they need no repair."""
+    new = [name for name, node in survey.changeable.items() if name in survey.voters and _facts.is_fresh(node)]
+    # Without a planned leader, Raft provides the only one.
+    return new if plan["leader"] else []
 
 
 def _voters_to_disable_raft(survey: Survey, plan: ClusterPlan, successor: str | None) -> list[str]:

@@ -23,7 +23,7 @@ from ..._node_files._source_tree import PackedRelease, SourceError
 from ..._node_files._types import AllowedSources, CodeUpdate, NodeSettings, ProviderPathUsage
 from ..._observation import _facts
 from ..._plan._types import ClusterPlan
-from . import _installation
+from . import _cluster_token, _installation
 
 # Takes a node's name, the cluster, its observation and its plan. Returns its variables and their validation errors.
 SettingsReader = t.Callable[[str, Cluster, Observation, NodePlan], tuple[t.Mapping[str, object], list[str]]]
@@ -41,6 +41,8 @@ class DesiredNodes(t.NamedTuple):
     not_installed: dict[str, _installation.Decision]
     # The validation errors of the settings.
     errors: list[str]
+    # The value of `orchestrator_cluster_token` for each node that has one.
+    tokens: dict[str, str]
 
 
 def class_for(observation: Observation) -> type[_desired_state.DesiredNode]:
@@ -57,9 +59,13 @@ def desired_nodes(
     find_release: ReleaseFinder,
     decide_installation: t.Callable[[str, NodeSettings], _installation.Decision],
     decide_code: t.Callable[[str, NodeSettings], CodeUpdate | None] = lambda _name, _settings: None,
+    token: str = "",
 ) -> DesiredNodes:
-    """Return the desired state of each observed node. `decide_code` returns how its checkout changes."""
-    desired = DesiredNodes({}, {}, {}, [])
+    """Return the desired state of each observed node.
+
+    `decide_code` returns how its checkout changes. `token` is the cluster's token from the controller's file.
+    """
+    desired = DesiredNodes({}, {}, {}, [], {})
     nodes_by_error: dict[str, list[str]] = {}
     paths = _original_startup.paths_in_use(cluster["hosts"], observations)
 
@@ -80,11 +86,14 @@ def desired_nodes(
             continue
         try:
             settings = _node_settings.node_settings(variables, host, observation)
+            if settings["cluster_token"]:
+                desired.tokens[name] = str(settings["cluster_token"]).strip()
             if settings["source"] == "present" and not _facts.has_orchestrator(observation):
                 decision = desired.not_installed[name] = decide_installation(name, settings)
                 if decision.is_refused:
                     desired.refused[name] = decision.finding["evidence"]
                 continue
+            settings["cluster_token"] = settings["cluster_token"] or _cluster_token.for_node(observation, token)
             if node_plan["steps_down"]:
                 settings["reset_leader"] = True
             settings["unmet"] = _requested_options.unmet_options(

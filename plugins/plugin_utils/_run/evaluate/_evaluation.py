@@ -14,6 +14,7 @@ from . import (
     _chosen_work,
     _commit_trial,
     _comparison,
+    _founding,
     _leader_change,
     _leader_forecast,
     _protect,
@@ -118,6 +119,9 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
         refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
     if desired.awaits_peers:
         run_plan["unsolvable_problems"] = ["Too few nodes have RingRift to form a cluster"]
+    run_plan, obstacles = _founding.applied(run_plan, facts, desired)
+    # What a new cluster lacks also explains why no leader can be chosen.
+    refusals = obstacles or refusals
     return refused(run_plan, refusals) if refusals else run_plan
 
 

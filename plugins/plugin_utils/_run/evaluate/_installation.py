@@ -13,16 +13,19 @@ from ....module_utils._observation.schema import EmptyMachine, Observation, Orig
 from ....module_utils._release import new_checkout, pythons, pytorch
 from ....module_utils._release.layout import ENVIRONMENT
 from ....module_utils._release.new_programs import FailureCause
+from ....module_utils._ringrift.launch import TOKEN_VARIABLE
 from ..._base import _changes
-from ..._base._command import Command
 from ..._base._request import INSTALLING_TASKS
 from ..._diagnosis import _activity
+from ..._diagnosis.node import _tailscale
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
 from ..._hosts_file import _gpu_roles
 from ..._node_files._desired_state import DesiredNode
 from ..._node_files._types import NodeSettings, PlannedInstallation
 from ..._observation import _facts
+from ..inputs._controller import Code
+from . import _cluster_token
 from ._survey import Survey
 
 # The orchestrator's folder in RingRift's repository.
@@ -30,11 +33,10 @@ SUBFOLDER = "ai-service"
 # At most this many nodes outside the limit are asked for their repository and commit.
 MAX_ASKED = 3
 _PACKAGES = {"git": "git", "lsof": "lsof", "pgrep": "procps", "rsync": "rsync"}
-_INSTALL_TAILSCALE = "curl -fsSL https://tailscale.com/install.sh | sh"
 # Git runs a command for an option, for a remote helper such as `ext::`, and for an SSH host that begins with a dash.
 _URL = re.compile(r"((https?|ssh|git)://(\w[\w.-]*@)?[\w\[]|(file://)?/|(\w[\w.-]*@)?\w[\w.-]*:(?![:-]|//))[^\s\\]+")
 _SUBFOLDER = re.compile(r"(\w[\w.-]*(/\w[\w.-]*)*)?", re.ASCII)
-_LOST: tuple[_catalogue.Cause, ...] = ("NO_ORCHESTRATOR.voter", "NO_ORCHESTRATOR.worker")
+LOST: tuple[_catalogue.Cause, ...] = ("NO_ORCHESTRATOR.voter", "NO_ORCHESTRATOR.worker")
 _FAILURES: dict[FailureCause, _catalogue.Cause] = {
     "folder": "NO_ORCHESTRATOR.folder",
     "disk": "NO_ORCHESTRATOR.disk",
@@ -69,7 +71,7 @@ def nodes_to_ask(observed: t.Collection[Observation], outside: t.Iterable[str], 
 
 def awaits_peers(members: t.Collection[str], not_installed: t.Mapping[str, Decision]) -> bool:
     """Return whether all members but one at most are new machines. No repair can connect that one."""
-    new = [decision for decision in not_installed.values() if decision.finding["cause_name"] not in _LOST]
+    new = [decision for decision in not_installed.values() if decision.finding["cause_name"] not in LOST]
     return bool(new) and len(members) - len(new) <= 1
 
 
@@ -107,15 +109,13 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         return Decision(
             _findings.make("NO_ORCHESTRATOR.voter" if is_voter else "NO_ORCHESTRATOR.worker", name, evidence)
         )
-    origin, commit = _cluster_code(survey)
-    if not (origin or settings["repository"]):
-        return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, evidence))
+    code = cluster_code(survey)
+    if not (code or settings["repository"]):
+        return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, ["no repository is known for it"]))
     is_selected = "other" in survey.repairs.repairs and name in survey.scope
     is_due = is_selected and survey.task in (*INSTALLING_TASKS, "diagnose") and inputs.installed is None
-    installation = _plan(name, settings, machine, origin, commit, survey)
-    # Another revision may need another Python, which the node then finds out.
-    required = origin["required_python"] if origin and installation["revision"] == commit else ""
-    if obstacles := _obstacles(name, settings, machine, installation, required, survey):
+    installation = _plan(name, settings, machine, code, survey)
+    if obstacles := _obstacles(name, settings, machine, installation, code, survey):
         reasons = [line for obstacle in obstacles for line in obstacle["evidence"]]
         return Decision({**obstacles[0], "evidence": reasons}, is_refused=is_due)
     finding = _findings.make("NO_ORCHESTRATOR.new", name, evidence)
@@ -132,26 +132,34 @@ def _is_wanted(name: str, survey: Survey) -> bool:
     if is_named or last_address not in (None, _activity.address_of(survey.cluster["hosts"][name])):
         return True
     has_traces = observation["written"]["generation"] or observation["service"]["installed"]
-    return not (last_address or has_traces or name in inputs.seen_lately)
+    # A new machine that was still booting at the last check also counts as seen.
+    return not (last_address or has_traces or (name in inputs.seen_lately and not survey.is_new_cluster))
 
 
-def _cluster_code(survey: Survey) -> tuple[Origin | None, str | None]:
-    """Return the repository and the commit that most voters run, or else most nodes. A new commit is tried on few."""
-    nodes = {**survey.inputs.others, **survey.reached}
-    software = {name: node["orchestrator"] for name, node in nodes.items()}
-    commits = {name: item["running_revision"] or item["revision"] for name, item in sorted(software.items())}
-    commits = {name: commit for name, commit in commits.items() if _is_safe(software[name]["origin"], commit)}
-    on_nodes = collections.Counter(commits.values())
-    on_voters = collections.Counter(commit for name, commit in commits.items() if name in survey.voters)
-    source = max(commits, key=lambda name: (on_voters[commits[name]], on_nodes[commits[name]]), default=None)
-    return (software[source]["origin"], commits[source]) if source else (None, None)
+def cluster_code(survey: Survey) -> Code | None:
+    """Return the code that most voters run, or else most nodes. A new commit is tried on few.
+
+    A new cluster gets the code of the controller's checkout.
+    """
+    own = survey.inputs.controller.code
+    if own and survey.is_new_cluster:
+        return own
+    found = {}
+    for name, node in sorted({**survey.inputs.others, **survey.reached}.items()):
+        software = node["orchestrator"]
+        origin, commit = software["origin"], software["running_revision"] or software["revision"]
+        if origin and commit and _is_safe(origin, commit):
+            found[name] = Code(origin, commit, software["has_access_policy"])
+    on_nodes = collections.Counter(code.commit for code in found.values())
+    on_voters = collections.Counter(code.commit for name, code in found.items() if name in survey.voters)
+    return max(found.values(), key=lambda code: (on_voters[code.commit], on_nodes[code.commit]), default=None)
 
 
-def _is_safe(origin: Origin | None, commit: str | None) -> bool:
+def _is_safe(origin: Origin, commit: str) -> bool:
     """Return whether what one machine reports about its code may become arguments of git on another one."""
-    if origin is None or not _facts.is_commit(commit):
-        return False
-    return bool(_URL.fullmatch(origin["url"]) and _SUBFOLDER.fullmatch(origin["subfolder"]))
+    return _facts.is_commit(commit) and bool(
+        _URL.fullmatch(origin["url"]) and _SUBFOLDER.fullmatch(origin["subfolder"])
+    )
 
 
 def _obstacles(
@@ -159,12 +167,23 @@ def _obstacles(
     settings: NodeSettings,
     machine: EmptyMachine,
     installation: PlannedInstallation,
-    required_python: str,
+    code: Code | None,
     survey: Survey,
 ) -> list[Finding]:
     """Return all that the operator has to resolve before the installation."""
-    python = pythons.choose(installation["pythons"], required_python)
-    found = list(filter(None, [_missing_tools(name, machine, python, survey)]))
+    is_usual_code = code is not None and installation["revision"] == code.commit
+    # Another revision may need another Python, which the node then finds out.
+    required_python = code.origin["required_python"] if code and is_usual_code else ""
+    python, is_today = pythons.choose(installation["pythons"], required_python), bool(code and code.has_access_policy)
+    found = list(filter(None, [_missing_tools(name, machine, python, is_today, survey)]))
+    if code and code.problem and is_usual_code:
+        found.append(_findings.make("NO_ORCHESTRATOR.revision", name, [code.problem]))
+    has_own_token = settings["cluster_token"] or survey.observations[name]["token"]["configured"]
+    has_token = has_own_token or TOKEN_VARIABLE in settings["environment"] or _cluster_token.file_of(survey)
+    if is_today and not (has_token or survey.is_new_cluster):
+        found.append(
+            _findings.make("NO_ORCHESTRATOR.token", name, ["the controller does not have the cluster's token"])
+        )
     if python is None:
         reason = pythons.describe_mismatch(installation["pythons"], required_python)
         where = f" (orchestrator_python is {settings['python']})" if "python" in settings["asked"] else ""
@@ -180,7 +199,7 @@ def _obstacles(
 
 
 def _missing_tools(
-    name: str, machine: EmptyMachine, python: pythons.MachinePython | None, survey: Survey
+    name: str, machine: EmptyMachine, python: pythons.MachinePython | None, needs_tailscale: bool, survey: Survey
 ) -> Finding | None:
     """Return a finding that names the programs that the machine lacks, with one command that installs them."""
     packages = {program: _PACKAGES[program] for program in machine["missing_programs"] if program in _PACKAGES}
@@ -188,10 +207,14 @@ def _missing_tools(
         packages["venv"] = f"python{pytorch.format_version(pytorch.parse_version(python['version'])[:2])}-venv"
     commands = [f"apt-get update && apt-get install -y {' '.join(packages.values())}"] if packages else []
     evidence = [f"it lacks {', '.join(packages)}"] if packages else []
-    if leader := _leader_behind_tailscale(survey.observations[name], survey):
-        commands.append(_INSTALL_TAILSCALE)
-        evidence.append(f"it lacks Tailscale, which it needs to reach {leader}; run `tailscale up` afterwards")
-    command = Command(f"ansible NODE -b -m shell -a '{' && '.join(commands)}'", "changes")
+    observation = survey.observations[name]
+    problem = _tailscale.why_not_joinable(observation, survey.cluster["hosts"][name]) if needs_tailscale else None
+    if not needs_tailscale and (leader := _leader_behind_tailscale(observation, survey)):
+        problem = f"it lacks Tailscale, which it needs to reach {leader}"
+    if problem:
+        commands.append(_tailscale.join_script(observation))
+        evidence.append(problem)
+    command = _findings.script_on_node(" && ".join(commands), "changes")
     return _findings.make("NO_ORCHESTRATOR.lacks_tools", name, evidence, first=command) if commands else None
 
 
@@ -203,8 +226,9 @@ def _leader_behind_tailscale(observation: Observation, survey: Survey) -> str | 
 
 
 def _plan(
-    name: str, settings: NodeSettings, machine: EmptyMachine, origin: Origin | None, commit: str | None, survey: Survey
+    name: str, settings: NodeSettings, machine: EmptyMachine, code: Code | None, survey: Survey
 ) -> PlannedInstallation:
+    origin, commit = (code.origin, code.commit) if code else (None, None)
     subfolder = origin["subfolder"] if origin else SUBFOLDER
     root = settings["path"].removesuffix(f"/{subfolder}")
     folder = posixpath.join(root, subfolder).rstrip("/")

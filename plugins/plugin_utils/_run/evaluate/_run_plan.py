@@ -118,6 +118,8 @@ def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) 
     if installations := {name: item.installation for name, item in desired.not_installed.items() if item.installation}:
         part["installations"] = installations
     part["requirements"] = next((list(node.settings["requirements_files"]) for node in chosen.nodes.values()), [])
+    if desired.token_file:
+        part["token_file"] = desired.token_file
     if survey.is_rollback:
         part["second_leaders"] = chosen.second_leaders
         part["hosts_copies"] = chosen.hosts_files if chosen.copies_hosts_files else {}
@@ -222,6 +224,8 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
     waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
     if order.workers_first:
         waves = _wave_order.with_canary(waves, down, busy)
+    if survey.is_new_cluster and (leader := desired.plan["leader"]) in restart:
+        return list(filter(None, ([leader], [name for name in restart if name != leader])))
     if successor and not (successor in down and successor in waves[0]):
         others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
         first = 1 if others and down.intersection(others[0]).intersection(survey.voters) else 0
@@ -332,7 +336,15 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     run_plan = {**run_plan, **no_nodes, **_no_file_changes(), "before": {**run_plan["before"], "work": no_work()}}
     run_plan.pop("mac_handover", None)
     run_plan.pop("installations", None)
+    run_plan.pop("founding", None)
     return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "model_fetch": None, "act": False}
+
+
+def before_second_pass(run_plan: RunPlan) -> RunPlan:
+    """Return the run plan of a new cluster's first pass, which only corrects the hosts file for the leader."""
+    edits: HostsFilePart = {**_no_file_changes(), "edits": run_plan["edits"], "misspelt": run_plan["misspelt"]}
+    kept: OptionalPart = {"installations": run_plan["installations"]} if "installations" in run_plan else {}
+    return {**without_work(run_plan), **edits, **kept, "act": any(edits.values()), "at_work": run_plan["at_work"]}
 
 
 def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:

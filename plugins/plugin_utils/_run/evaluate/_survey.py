@@ -28,6 +28,7 @@ from ..._observation._version_text import VersionText
 from ..._plan import _tailscale_addresses, _tailscale_only
 from ..._report._run_types import HostsFilePart
 from ..inputs import _inputs, _pause, _tags
+from ..inputs._controller import Controller
 from . import _housekeeping, _leader_change
 
 OLDER_FILE = "The nodes have a newer hosts file, whose edits this run would overwrite (HOSTS_FILE_OLDER)."
@@ -74,6 +75,7 @@ class EvaluationInputs(t.NamedTuple):
     busy: t.Mapping[str, str] = {}
     # In the pass that follows the installations, the result of each. It is None before.
     installed: t.Mapping[str, InstallResult] | None = None
+    controller: Controller = Controller()
     # The nodes that the saved plan restarts. Where several nodes would do, the run chooses these again.
     planned: t.Collection[str] = ()
     # The hosts files of voters outside the limit (`_voter_hosts_files`).
@@ -154,6 +156,23 @@ class Survey(t.NamedTuple):
         return name if self.leaders_version and _version_text.reported(name, self.observations) else None
 
     @property
+    def is_new_cluster(self) -> bool:
+        """Return whether every checked machine is empty or has just been installed, and no managed node responds."""
+        nodes, hosts = {**self.inputs.others, **self.reached}.values(), self.cluster["hosts"]
+        responding = (name for name, view in self.views.items() if view and view["answers"])
+        if not self.reached or any(_providers.is_managed(hosts.get(name)) for name in responding):
+            return False
+        return all(
+            _facts.is_fresh(node) or not (_facts.has_orchestrator(node) or _facts.has_started(node)) for node in nodes
+        )
+
+    @property
+    def preferred_leader_runs(self) -> bool:
+        """Return whether the preferred leader responds to a node, or to the controller that it runs on."""
+        view, mac = self.views.get(self.cluster["preferred_leader"] or ""), self.inputs.controller.leader
+        return bool((view and view["answers"]) or (mac and mac.is_running))
+
+    @property
     def is_uninstall(self) -> bool:
         """Return whether the run takes the collection off the nodes."""
         return self.task == "uninstall"
@@ -229,8 +248,10 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     reached = {name: item for name, item in observations.items() if name in is_member and name not in skipped}
     learned_addresses = _tailscale_addresses.missing_address_edits(cluster["hosts"], reached)
     cluster["hosts"] = _tailscale_addresses.with_addresses(cluster["hosts"], learned_addresses)
-    upgraded = _upgraded_nodes(inputs, reached)
-    cluster = _tailscale_only.applied(cluster, reached, upgraded)
+    upgraded, checked = _upgraded_nodes(inputs, reached), {**inputs.others, **reached}
+    # A new cluster gets the controller's code.
+    code = None if any(map(_facts.has_code, checked.values())) else inputs.controller.code
+    cluster = _tailscale_only.applied(cluster, checked, members if code and code.has_access_policy else upgraded)
     needs_version = upgraded or _features.of_cluster(reached).requires_same_version
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
     in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)

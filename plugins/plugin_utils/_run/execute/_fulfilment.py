@@ -11,7 +11,7 @@ from ..._base._command import PlaybookCommand, RequiredStep, required_step
 from ..._base._outcome import OutcomeStatus
 from ..._base._request import Playbook
 from ..._findings._catalogue import Code
-from ..._observation import _facts
+from ..._observation import _facts, _features
 from ..._report import _job_text, _report_files, _request
 from ..._report._report_files import ChangingRun
 from ..._report._run_types import NodeCode
@@ -55,6 +55,8 @@ def progress(state: RunState) -> Progress:
         observation, obstacle = check.observations.get(name), check.obstacle(name)
         if observation is None:
             remaining[name] = Remaining(reason="unknown", detail="it could not be checked")
+        elif state.request.task == "setup" and not obstacle and (fault := check.fault_of_member(name, observation)):
+            remaining[name] = Remaining(reason="failed", detail=fault)
         elif requested and all(is_reached[goal](name, observation) for goal in requested):
             continue
         elif not requested and check.stays_empty(name):
@@ -68,6 +70,8 @@ def progress(state: RunState) -> Progress:
     if len(commits) == 1 and all(commits):
         result["commit"] = commits.pop()
         result["others"] = state.plan.get("trial", {}).get("others", [])
+    if state.plan.get("is_new_cluster") and (version := check.leader_version()):
+        result["version"] = version
     return _mac_outcome.with_macs(result, state)
 
 
@@ -211,6 +215,30 @@ class _LastCheck:
         """Return whether an orchestrator runs that did not exist when the run began."""
         earlier = _processes(self.first[name]) if name in self.first else None
         return earlier is not None and _runs(observation) and earlier.isdisjoint(_processes(observation))
+
+    def leader_version(self) -> str | None:
+        """Return the version text of the agreed leader, if it has reported one."""
+        state = self.diagnosis["state"]
+        views = [
+            item["view"] if name == state["leader"] else item["others"].get(state["leader"] or "")
+            for name, item in self.observations.items()
+        ]
+        return next((view["version"] for view in views if view and view["version"] and state["leader_agreed"]), None)
+
+    def fault_of_member(self, name: str, observation: Observation) -> str | None:
+        """Return why a node that a run has installed is no full member, although its orchestrator responds."""
+        view, leader, version = observation["view"], self.diagnosis["state"]["leader"], self.leader_version()
+        if self.state.is_check_mode or not (view and view["answers"] and observation["orchestrator"]["base_python"]):
+            return None
+        needs_token = _features.of(observation).requires_token or self.plan.get("is_new_cluster")
+        if needs_token and observation["requires_token"].get(name) is not True:
+            return "it was not seen to refuse a request without the token"
+        if name != leader and set(view["leaders_seen"]) != {leader}:
+            return f"it does not follow {leader or 'a leader'}"
+        is_new = name in self.first and _facts.is_fresh(self.first[name])
+        if (is_new or self._has_finding(name, "REVISION_SKEW")) and view["version"] != version:
+            return f"it runs {view['version']}, and the leader {version}"
+        return None
 
     def is_protected(self, name: str, _observation: Observation) -> bool:
         """Return whether the node recovers by itself, and needs no repair."""

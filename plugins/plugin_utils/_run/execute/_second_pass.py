@@ -11,7 +11,7 @@ import typing as t
 
 from ....module_utils._node.changes import Change, kinds_of
 from ....module_utils._release import new_checkout
-from ..._base import _text
+from ..._base import _changes, _text
 from ..._base._command import step_before_repeat
 from ..._report._report import changes_of
 from ..._report._types import Report
@@ -24,7 +24,7 @@ def is_due(state: RunState) -> bool:
     if state.only_diagnoses or state.is_check_mode or state.first_pass or state.continues:
         return False
     has_stopped = state.stopped or (state.last_wave and _waves.stop_reason(state))
-    return "installations" in state.plan and not has_stopped
+    return ("installations" in state.plan or "founding" in state.plan) and not has_stopped
 
 
 def with_forecast(report: Report, state: RunState) -> Report:
@@ -36,6 +36,11 @@ def with_forecast(report: Report, state: RunState) -> Report:
         name: [new_checkout.describe(item["revision"], item["root"]), Change("started the orchestrator", "started")]
         for name, item in (() if state.only_diagnoses or state.stopped else installations.items())
     }
+    founding = None if state.only_diagnoses or state.stopped else state.plan.get("founding")
+    if founding and founding["new_token_file"]:
+        changes[_changes.CONTROLLER] = [Change(f"created the cluster's token in {founding['new_token_file']}")]
+    if founding and founding["mac"]:
+        changes[founding["mac"]["name"]] = [Change("started the orchestrator as the leader")]
     return _with_changes({**report, "work": work}, changes_of(report), changes)
 
 
@@ -46,7 +51,8 @@ def with_first_pass(report: Report, first: Report, state: RunState) -> Report:
         name: item for name, item in state.installations().items() if item.get("failed") or item.get("unreachable")
     }
     failures = [f"the installation has failed on {_text.join_names(list(failed), 4)}"] if failed else []
-    run["failed"] = bool(run.get("failed") or failed)
+    failures += [_changes.failure_reason(result) for result in state.founding.values() if result.get("failed")]
+    run["failed"] = bool(run.get("failed") or failures)
     for finding in report["after"]["findings"]:
         if finding["node"] in failed and not run.get("required_step"):
             run["required_step"] = step_before_repeat(f"{finding['node']}: {finding['remedy'].rstrip('.')}")

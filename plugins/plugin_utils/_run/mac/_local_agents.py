@@ -15,7 +15,13 @@ import typing as t
 from xml.parsers.expat import ExpatError
 
 from ....module_utils._node import command
-from ....module_utils._ringrift.launch import NODE_ID_VARIABLE, UPDATE_VARIABLE, WORK_SWITCHES
+from ....module_utils._ringrift.launch import (
+    NODE_ID_VARIABLE,
+    TOKEN_FILE_VARIABLE,
+    TOKEN_VARIABLE,
+    UPDATE_VARIABLE,
+    WORK_SWITCHES,
+)
 from ....module_utils._ringrift.layout import LOCAL_DOTENV
 from ....module_utils._starts import invocation
 from ....module_utils._starts.environment_files import as_environment, is_true, parse_dotenv
@@ -48,6 +54,17 @@ class Agent(t.NamedTuple):
     def node(self) -> str | None:
         """The node's name."""
         return invocation.parse_options(self.words)["node_id"] or self.environment.get(NODE_ID_VARIABLE)
+
+    @property
+    def inline_token(self) -> str | None:
+        """The token that the agent itself contains. It overrides the token's file."""
+        return invocation.parse_options(self.words)["auth_token"] or self.environment.get(TOKEN_VARIABLE) or None
+
+    @property
+    def token_file(self) -> str | None:
+        """The token's file, if the agent names one."""
+        path = self.environment.get(TOKEN_FILE_VARIABLE)
+        return path and os.path.join(self.folder, os.path.expanduser(path))
 
     @property
     def program(self) -> tuple[str, str] | None:

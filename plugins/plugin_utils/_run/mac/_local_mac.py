@@ -33,6 +33,10 @@ class Elsewhere(Exception):
     """The controller is not proven to be this Mac. The argument says why."""
 
 
+class NoAgent(Elsewhere):
+    """The controller has the Mac's address, but no agent for its orchestrator."""
+
+
 class Checkout(t.NamedTuple):
     """The operator's working copy."""
 
@@ -76,8 +80,13 @@ class LocalMac(t.NamedTuple):
 
 def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
     """Return the Mac's state. Its checkout is only compared if there is a `commit`. Raises Elsewhere and OSError."""
-    agent = agent_of(host["name"])
-    _require_own_address(host)
+    try:
+        agent = agent_of(host["name"])
+    except Elsewhere as exc:
+        if _has_own_address(host, counts_loopback=False):
+            raise NoAgent(*exc.args) from None
+        raise
+    require_own_address(host)
     status, processes = agent.service.status(), _local_processes.listing()
     own = _local_processes.family(status and status.pid, processes)
     strays = [
@@ -150,17 +159,25 @@ def agent_of(name: str) -> Agent:
     return matching[0]
 
 
-def _require_own_address(host: Host) -> None:
+def require_own_address(host: Host) -> None:
     """Raise Elsewhere unless an address of the entry belongs to this machine. An agent may have been copied."""
-    names = list(dict.fromkeys(filter(None, (host["tailscale_address"], host["ssh_host"]))))
-    addresses = [address for name in names for address in _resolver.addresses_of(name)]
+    if not _has_own_address(host, counts_loopback=True):
+        names = ", ".join(_names_of(host))
+        raise Elsewhere(
+            f"it has no address of that entry ({names}). If it is that Mac, start Tailscale or correct the entry"
+        )
+
+
+def _names_of(host: Host) -> list[str]:
+    return list(dict.fromkeys(filter(None, (host["tailscale_address"], host["ssh_host"]))))
+
+
+def _has_own_address(host: Host, counts_loopback: bool) -> bool:
+    addresses = [address for name in _names_of(host) for address in _resolver.addresses_of(name)]
     # Every machine has a loopback address, so that only counts if the entry has no other.
     telling = [address for address in addresses if not ipaddress.ip_address(address).is_loopback]
-    if any(http.is_own(join_host_port(address, host["port"])) for address in telling or addresses):
-        return
-    raise Elsewhere(
-        f"it has no address of that entry ({', '.join(names)}). If it is that Mac, start Tailscale or correct the entry"
-    )
+    candidates = telling or (addresses if counts_loopback else [])
+    return any(http.is_own(join_host_port(address, host["port"])) for address in candidates)
 
 
 def hosts_file_of(agent: Agent) -> str:

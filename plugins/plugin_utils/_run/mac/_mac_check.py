@@ -32,7 +32,8 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
         # An idle run does not spend time on the Mac.
         is_task = _mac_plan.may_need_repair(run_plan, first_plan) or _mac_plan.may_need_repair(run_plan, run_plan)
     is_allowed = not state.continues or (state.request.task == "update" and "branch" in first_plan)
-    return is_task and is_allowed and bool(state.setup["heard"])
+    # The Mac gets its first start between the passes.
+    return is_task and is_allowed and "founding" not in run_plan and bool(state.setup["heard"])
 
 
 def _only_repairs(state: RunState) -> bool:
@@ -87,7 +88,8 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
         except _local_mac.Elsewhere as exc:
             # Unless the limit asks for this Mac, a finding says what to run there.
             if name in request.named or name in (*required, survey.inputs.controller_mac):
-                states[name] = _mac_plan.elsewhere(name, str(exc))
+                explain = _mac_plan.without_agent if isinstance(exc, _local_mac.NoAgent) else _mac_plan.elsewhere
+                states[name] = explain(name, str(exc))
         except OSError as exc:
             is_needed = request.only_repairs and name in survey.leaders and has_new_workers
             if name in request.named or state.request.task == "update" or survey.mac_move or is_needed:

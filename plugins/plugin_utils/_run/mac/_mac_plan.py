@@ -137,6 +137,12 @@ def elsewhere(name: str, reason: str) -> MacObstacle:
     return obstacle(f"only a run on {name} itself can change it, and this machine is another one: {reason}", advice)
 
 
+def without_agent(name: str, reason: str) -> MacObstacle:
+    """Return the obstacle for the controller itself, if nothing starts its orchestrator."""
+    advice = f"Run RingRift's installer for a Mac. If {name} is the preferred leader and nobody leads, run this instead"
+    return obstacle(reason, advice, _catalogue.SETUP)
+
+
 def obstacle(detail: str, advice: str = "", command: Command = NO_COMMAND) -> MacObstacle:
     """Return an obstacle. Without a command, the advice is about the run's own request."""
     advice = advice or "Resolve the reason above, then run this again"

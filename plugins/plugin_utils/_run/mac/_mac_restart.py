@@ -19,9 +19,7 @@ import typing as t
 from ....module_utils._cluster import api, http
 from ....module_utils._cluster.view import Json
 from ....module_utils._node import files
-from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE, TOKEN_VARIABLE
 from ....module_utils._service.busy import BusyPolicy
-from ....module_utils._starts import invocation
 from ..._report._run_types import MacPlan
 from .._types import MacResult
 from . import _local_agents, _local_mac, _local_processes, _mac_code, _mac_files, _mac_plan
@@ -214,9 +212,7 @@ class _Restart:
 
     def _clear_forced_leader(self) -> str | None:
         agent = self.agent
-        path = agent.environment.get(TOKEN_FILE_VARIABLE)
-        token = invocation.parse_options(agent.words)["auth_token"] or agent.environment.get(TOKEN_VARIABLE)
-        token = token or http.read_token(path and os.path.join(agent.folder, os.path.expanduser(path)))
+        token = agent.inline_token or http.read_token(agent.token_file)
         address = _local_mac.address_of(agent, self.plan["port"])
         return api.reset_election(address, _local_mac.REQUEST_TIMEOUT, token)[2]
 

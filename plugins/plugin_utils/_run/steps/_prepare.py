@@ -5,8 +5,10 @@
 
 import typing as t
 
+from ansible.errors import AnsibleActionFail
 from ansible.template import Templar
 
+from ....module_utils._cluster import http
 from ....module_utils._generation.entries import FileEntry
 from ..._base._module_action import ActionResult, Variables
 from ..._node_files import _desired_state, _paths
@@ -61,7 +63,10 @@ class WriteGeneration(_PreparationStep):
 
         entries: list[FileEntry] = []
         if _paths.TOKEN in work["secrets"]:
-            entries.append(_desired_state.token_entry(rendered("cluster_token"), work["user"], observation))
+            token = rendered("cluster_token") or http.read_token(state.plan.get("token_file"))
+            if not token:
+                raise AnsibleActionFail(f"{state.plan.get('token_file')} no longer has the cluster's token")
+            entries.append(_desired_state.token_entry(token, work["user"], observation))
         if _paths.SECRETS in work["secrets"]:
             environment = rendered("environment")
             values = {name: environment[name] for name in work["hidden"] if name in environment}

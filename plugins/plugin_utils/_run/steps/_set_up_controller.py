@@ -13,7 +13,7 @@ from .._state import RunState
 from ..evaluate import _removal
 from ..execute import _finalize, _fulfilment, _setup
 from ..execute._node_action import module_caller
-from ..inputs import _inputs, _task_context
+from ..inputs import _inputs, _open_ports, _task_context
 from ..mac import _mac_files, _mac_healers
 
 
@@ -26,6 +26,10 @@ class SetUpController(_task_context.RunAction):
             return {"changed": False}
         step = self._unschedule if state.request.task == "uninstall" else self._create_settings
         result = step(state, task_vars)
+        if state.request.task == "setup":
+            source, checks = _task_context.hosts_file_path(self, task_vars), state.checks()
+            cluster = _inputs.read_cluster(_regular_file.read(source), source, state.setup["settings"])
+            result["notes"] = _open_ports.notes(cluster, _inputs.observations(checks))
         for edit in _mac_healers.edits(state, state.plan):
             try:
                 if not self._task.check_mode:

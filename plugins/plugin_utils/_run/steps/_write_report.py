@@ -22,7 +22,7 @@ from .._state import RunState
 from ..evaluate import _rollback, _update_check, _update_runs, _waves
 from ..execute import _finalize, _fulfilment, _later_runs, _long_wait, _model_copies, _second_pass, _soak
 from ..execute._task_memory import TaskMemory
-from ..inputs import _command_line, _inputs, _invocation, _stated_request, _task_context
+from ..inputs import _command_line, _controller, _inputs, _invocation, _stated_request, _task_context
 from ..mac import _mac_outcome
 
 
@@ -52,6 +52,8 @@ class WriteReport(_task_context.ControllerAction):
             forget=not (state.only_diagnoses or self._task.check_mode),
         )
         report["run"]["open_tasks"] = memory.after_run(report)
+        if "token_file" in judgement and report["run"].get("written") and not self._task.check_mode:
+            _controller.mark_token_used(judgement["token_file"])
         if _second_pass.is_due(state):
             result = _finished(report, _written(report, audit, setup["settings"]), judgement)
             return {**result, "installs": True, "failing": []}

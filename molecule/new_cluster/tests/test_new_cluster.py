@@ -1,0 +1,134 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One command turns rented machines into a cluster. The tests stand in the order of the story."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
+
+import broken
+import containers
+import image
+import origin
+import topology
+import typed
+
+import inventory
+
+NODES = os.environ["LAB_NODES"].split()
+LEADER, SLOW, WITHOUT_LSOF = "hetzner-cpu1", "lambda-gh200-1", "runpod-a100-1"
+FOLDERS = {name: node.path for name, node in topology.nodes(topology.load()).items()}
+SETUP = "ansible-playbook playbooks/setup.yml"
+TOKEN = Path(inventory.WORK, "controller", "cluster_auth_token")
+HOSTS_FILE = origin.CHECKOUT / "ai-service" / "config" / "distributed_hosts.yaml"
+
+
+def on(name, script):
+    return containers.execute(name, "sh", "-c", script, check=False).strip()
+
+
+def wait_for(name, script, seconds=180):
+    deadline = time.monotonic() + seconds
+    while not on(name, script):
+        assert time.monotonic() < deadline, f"{name}: {script}"
+        time.sleep(1)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def operator():
+    """Link the hosts file of the controller's checkout, and keep the controller's token in the lab's folder."""
+    link = Path(inventory.FOLDER, "distributed_hosts.yaml")
+    HOSTS_FILE.parent.mkdir(exist_ok=True)
+    HOSTS_FILE.write_text(
+        inventory.hosts_file().replace("\np2p_voters:\n", f"\npreferred_leader: {LEADER}\np2p_voters:\n")
+    )
+    link.unlink()
+    link.symlink_to(HOSTS_FILE)
+    TOKEN.parent.mkdir(exist_ok=True)
+    TOKEN.write_text("of-the-former-fleet\n")
+    for name in NODES:
+        inventory.set_variables(
+            name, orchestrator_environment={**broken.COMMON_ENVIRONMENT, "RINGRIFT_FIELDLIKE_WORK": "1"}
+        )
+        # The stand-in runs Raft if this package exists.
+        on(name, f"touch {image.PACKAGES}/pysyncobj.py")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("RINGRIFT_CLUSTER_AUTH_TOKEN_FILE", str(TOKEN))
+        yield
+
+
+def test_everything_that_the_operator_has_to_do_comes_in_one_list():
+    on(WITHOUT_LSOF, "mv /usr/bin/lsof /root")
+    origin.git("commit", "--quiet", "--allow-empty", "--message=Keep this local")
+    run = typed.run(SETUP)
+    assert run.status != 0
+    for text in ("Nothing was changed", f"{WITHOUT_LSOF}: it lacks lsof", "is not pushed", "former cluster's token"):
+        assert text in " ".join(run.said.split()), run.said
+    assert not any(on(name, f"ls {FOLDERS[name]} 2>/dev/null") for name in NODES)
+    on(WITHOUT_LSOF, "mv /root/lsof /usr/bin")
+    origin.git("reset", "--quiet", "--hard", "origin/main")
+    TOKEN.unlink()
+
+
+def test_an_interrupted_installation_starts_nothing():
+    on(SLOW, f"printf 'import time\\ntime.sleep(600)\\n' >>{image.PACKAGES}/numpy/__init__.py")
+    environment = {**os.environ, "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")}
+    with subprocess.Popen(SETUP.split(), cwd=inventory.ROOT, env=environment, start_new_session=True) as run:
+        try:
+            wait_for(SLOW, "pgrep -f 'venv/bin/python -c .* cud[a]$'")
+            wait_for(LEADER, f"cat {FOLDERS[LEADER]}/venv/ringrift-p2p-base.txt")
+        finally:
+            os.killpg(run.pid, signal.SIGKILL)
+    assert not any(on(name, "ss -Hltn sport 8770") for name in NODES)
+    # The provider restarts the machine, and half of a package is missing.
+    on(SLOW, f"sed -i '/time/d' {image.PACKAGES}/numpy/__init__.py; rm {FOLDERS[SLOW]}/venv/lib/*/*/pip/__main__.py")
+    subprocess.run([sys.executable, os.environ["LAB"], "restart", SLOW], check=True)
+
+
+def test_the_same_command_makes_the_cluster():
+    run = typed.run(SETUP)
+    print(run.said)
+    assert run.status == 0, run.said
+    version = f"main@{origin.git('rev-parse', '--short', 'HEAD')}"
+    assert f"The set-up is done: 5 of 5 nodes run {version}, and {LEADER} leads." in run.said
+    assert run.report["restarts"][0]["node"] == LEADER
+    assert not any(finding["code"] == "RAFT_ELECTS" for finding in run.report["after"]["findings"])
+    token = TOKEN.read_text().strip()
+    assert {on(name, "cat /etc/ringrift/cluster_auth_token") for name in NODES} == {token}
+    assert TOKEN.stat().st_mode & 0o777 == 0o600
+    reports = [path.read_bytes() for path in Path(inventory.REPORTS).rglob("*") if path.is_file()]
+    assert not any(token.encode() in content for content in [run.said.encode(), *reports])
+
+
+def test_a_second_run_changes_nothing():
+    processes = {name: on(name, "ss -Hltnp sport 8770") for name in NODES}
+    run = typed.run(SETUP)
+    assert run.status == 0, run.said
+    assert run.report["changes"] == {}, run.said
+    assert {name: on(name, "ss -Hltnp sport 8770") for name in NODES} == processes
+
+
+def test_after_next_the_model_of_a_queued_training_reaches_the_leader():
+    assert "orchestrator_autostart" in typed.run("ansible-playbook playbooks/diagnose.yml").report["next"]["why"]
+    with open(os.path.join(inventory.FOLDER, "group_vars", "p2p.yml"), "a", encoding="utf-8") as settings:
+        settings.write("orchestrator_autostart: true\n")
+    run = typed.run("ansible-playbook playbooks/stabilize.yml")
+    assert run.status == 0, run.said
+    item = {
+        "work_type": "training",
+        "config": {"board_type": "hex8", "num_players": 2, "epochs": 1, "target_node": SLOW},
+    }
+    header = "Authorization: Bearer $(cat /etc/ringrift/cluster_auth_token)"
+    assert "added" in on(LEADER, f"curl -s -H \"{header}\" -d '{json.dumps(item)}' http://127.0.0.1:8770/work/add")
+    wait_for(LEADER, f"find {os.path.dirname(FOLDERS[LEADER])} -name 'candidate_hex8_2p*.pth'")

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Do the controller's part of a new cluster: create its token, and start its leader if that is this Mac."""
+
+import os
+
+from ansible.errors import AnsibleActionFail
+from ansible.module_utils.parsing.convert_bool import boolean
+
+from ....module_utils._node.records import empty_record
+from ..._base import _regular_file
+from ..._base._module_action import ActionResult, Variables
+from ..._report._run_types import MacPlan
+from .._state import RunState
+from ..inputs import _controller, _task_context
+from ..mac import _mac_restart, _new_leader
+from ._restart_mac import HANDOVER_STABLE_SECONDS
+
+
+class CreateToken(_task_context.RunAction):
+    """Creates RingRift's token file on the controller."""
+
+    def compute_result(self, task_vars: Variables) -> ActionResult:
+        path = str(RunState.load(task_vars).plan["founding"]["new_token_file"])
+        token = _task_context.parsed_secret(self, task_vars, "orchestrator_cluster_token", lambda value: value or "")
+        try:
+            _controller.create_token(path, str(token))
+        except OSError as exc:
+            raise AnsibleActionFail(f"{path} can't be created: {exc.strerror}") from exc
+        return {"changed": True, "done": [f"created the cluster's token in {path}"]}
+
+
+class StartLeader(_task_context.RunAction):
+    """Starts the Mac's orchestrator, with a new agent if it has none. Nobody leads, so that needs no lease."""
+
+    def compute_result(self, task_vars: Variables) -> ActionResult:
+        state, source = RunState.load(task_vars), _task_context.hosts_file_path(self, task_vars)
+        start, settings, done = state.plan["founding"]["mac"], state.setup["settings"], []
+        assert start is not None
+        name = start["name"]
+        try:
+            if not start["has_agent"]:
+                keeps_healers = bool(self._switch(task_vars, "orchestrator_remote_healers"))
+                done.append(f"wrote the agent {_new_leader.write_agent(start, keeps_healers)}")
+            content, modified = _regular_file.read(source).decode(), os.path.getmtime(source)
+        except OSError as exc:
+            raise AnsibleActionFail(f"{name} can't be started: {exc}") from exc
+        plan: MacPlan = {**empty_record(MacPlan), "port": start["port"], "leader": name}
+        plan["hosts_source"]["modified"], plan["autostart"] = (
+            modified,
+            self._switch(task_vars, "orchestrator_autostart"),
+        )
+        result = _mac_restart.run_detached(
+            {
+                "name": name,
+                "plan": plan,
+                "hosts_content": content,
+                "policy": settings["p2p_busy"],
+                "run_id": state.setup["run"]["id"],
+                "lock": f"{os.path.expanduser(settings['p2p_lease_path'])}.mac",
+                "timeout": settings["p2p_timeout"],
+                "stable_for": min(settings["p2p_stable_for"], HANDOVER_STABLE_SECONDS),
+            }
+        )
+        error = result["obstacle"]["detail"] if "obstacle" in result else result.get("msg")
+        failure = {"failed": True, "msg": f"{name}: {error}"} if error else {}
+        return {"changed": True, "done": [*done, *result["done"]], "done_on": name, **failure}
+
+    def _switch(self, task_vars: Variables, name: str) -> bool | None:
+        """Return a setting of the nodes. No node has a desired state yet that could supply it."""
+        value = _task_context.parsed_secret(self, task_vars, name, lambda value: value)
+        return None if value in (None, "") else bool(boolean(value, strict=False))
