@@ -113,6 +113,8 @@ CAUSES: dict[Cause, Entry] = {
         "RingRift is not installed on this machine",
         "Run `stabilize`, which installs and starts it.",
         repair="configure",
+        # The other nodes get the hosts file with its entry, too.
+        first=STABILIZE,
     ),
     "NO_ORCHESTRATOR.lacks_tools": Entry(
         "high",

@@ -378,7 +378,7 @@ def test_the_run_does_not_wait_for_nodes_that_it_does_not_restart(tmp_path):
     assert any("did not become healthy" in problem for problem in report["problems"]), report["problems"]
 
 
-def test_a_worker_that_can_not_start_is_reported_and_the_run_succeeds(tmp_path):
+def test_a_worker_that_can_not_start_is_reported_and_the_run_is_unfinished(tmp_path):
     nodes = fake_nodes.Nodes(tmp_path, COUNT)
     broken = one_is_down(nodes, 6)
     cause = "did not come up: no module named aiohttp"
@@ -388,7 +388,8 @@ def test_a_worker_that_can_not_start_is_reported_and_the_run_succeeds(tmp_path):
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     (found,) = [item for item in report["after"]["findings"] if item["code"] == "NOT_STARTED"]
     assert found["node"] == broken and cause in found["evidence"][0]
-    assert done["status"] == 0 and report["problems"] == [], done["output"]
+    assert done["status"] != 0 and report["problems"] == [], done["output"]
+    assert report["result"]["status"] == "unfinished"
     assert f"{broken} could not be started" in done["output"] and f"next     NOT_STARTED on {broken}" in done["output"]
     # The old files were restored, so the run counts as one without changes.
     assert " changed=0 " in done["output"].splitlines()[-1]

@@ -57,7 +57,8 @@ def shared_folder(observations: Observations, others: Observations) -> dict[str,
 
     Two orchestrators in one folder would share their state, their locks and their code.
     """
-    nodes, folders = {**others, **observations}, dict[str, list[str]]()
+    # Of nodes that have never started, the first one in the limit gets the folder.
+    nodes, folders = {**observations, **others}, dict[str, list[str]]()
     for name, observation in nodes.items():
         if folder := observation["orchestrator"]["folder_id"]:
             folders.setdefault(folder, []).append(name)

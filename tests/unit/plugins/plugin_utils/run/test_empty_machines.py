@@ -309,3 +309,9 @@ def test_the_advice_about_quorum_names_the_command_for_voters_that_are_new_machi
 def test_an_update_takes_only_a_plain_commit_and_branch_from_another_node(revision, reference):
     offered = {"name": "main", "revision": revision, "reference": reference, "error": None}
     assert _checkout_update.agreed_revisions({"first": {"observation": {"offered": offered}}}) == {}
+
+
+def test_an_empty_machine_outside_the_limit_owns_no_folder(rented):
+    outside = {name: item["observation"] for name, item in empty(rented, "vultr-1").items() if name != FRESH}
+    software(rented)["folder_id"] = software(rented, "vultr-1")["folder_id"] = "same"
+    assert FRESH in judge({FRESH: rented[FRESH]}, others=outside)["installations"]
