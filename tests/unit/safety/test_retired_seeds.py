@@ -106,3 +106,18 @@ def test_a_deleted_entry_counts_as_retired(operator):
     edit_entry(operator, gone, "")
     operator.finish(STABILIZE)
     assert not listing(operator, address) + dialling(operator, address), operator.transcript()
+
+
+def test_a_tailscale_address_leaves_the_lists_without_a_restart():
+    with simulation.at_work(workers=4) as operator:
+        operator.type(f"{PLAY}setup.yml")
+        gone = operator.workers[0]
+        address = re.search(r"tailscale_ip: (\S+)", operator.cluster.hosts_file.read_text().partition(f"  {gone}:")[2])[
+            1
+        ]
+        operator.cluster.machines[gone].power_off()
+        operator.cluster.sleep(900)
+        assert listing(operator, f"{address}:8770")
+        before, run = operator.processes(), operator.type(f"{STABILIZE} -e p2p_gone={gone}")
+        assert not listing(operator, f"{address}:8770"), operator.transcript()
+        assert (run.report["result"]["status"], operator.processes()) == ("done", before)

@@ -27,7 +27,7 @@ def test_a_stopped_mac_is_no_worker():
 
 def test_a_repository_from_the_vault_is_described():
     item = {"revision": "main", "repository": register_secret("git@vault.invalid:r.git"), "omits_credential": False}
-    lines = _plan_text.installations({"nodes": {"a": {"installation": item}}})
+    lines = _plan_text.installations({"installations": {"a": item}})
     assert lines == ["install  a: RingRift main from the repository in your vault"]
 
 
