@@ -39,6 +39,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _s
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _later_runs
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags, _task_context
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_mac
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC, NODES, replaced
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NotSimulated
 
@@ -407,6 +408,7 @@ class Run:
         playbook = f"ringrift.p2p.{name}" if folder is None else f"{folder}/{name}.yml"
         return [
             *(self.cluster.mac.replacements() if self.cluster.mac else ()),
+            (_local_mac, "_has_own_address", lambda _host, **_: self.cluster.mac is not None),
             (context, "CLIARGS", {"args": [playbook], "extra_vars": extra_vars}),
             (_later_runs, "repeat", self._repeat_command),
             (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),

@@ -112,7 +112,6 @@ class Mac:
             (_launchd.Service, "load", lambda _service: self.load()),
             (_local_logs, "read", self._local_logs),
             (_local_processes, "listing", self._listing),
-            (_local_mac, "_require_own_address", lambda _host: None),
             (_local_mac, "read_checkout", self._checkout),
             *((_mac_code, name, self._move) for name in ("fast_forward", "move_back")),
             (_mac_code, "_is_unlisted", lambda _folder, _commit: False),

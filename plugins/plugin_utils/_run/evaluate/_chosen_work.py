@@ -185,7 +185,8 @@ def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagno
     """Return the leader if it would refuse a node work, because it reads the hosts file only once per process."""
     hosts = survey.cluster["hosts"]
     enables_work = any(
-        edit.get("training_enabled") and disabled_work(hosts[name]) for name, edit in desired.edits.items()
+        (edit.get("training_enabled") or edit.get("selfplay_enabled")) and disabled_work(hosts[name])
+        for name, edit in desired.edits.items()
     )
     is_refusing = any(finding["cause_name"] == "NO_WORK.refused" for finding in diagnosis["findings"])
     if survey.inputs.final or desired.successor or not (enables_work or is_refusing):

@@ -89,7 +89,7 @@ def as_options(run_tags: t.Collection[str], skip_tags: t.Collection[str]) -> lis
 
 def _repair_of_key(key: EditedKey) -> RepairKind:
     """Return the repair that corrects this key of a host's entry."""
-    if key in ("role", "training_enabled"):
+    if key in ("role", "training_enabled", "selfplay_enabled"):
         return "gpu_roles"
     return "relays" if "relay" in key or key == "nat_blocked" else "other"
 
