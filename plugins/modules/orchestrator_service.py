@@ -123,9 +123,10 @@ options:
     default: {}
   guard:
     description: V(auto) asks the other voters if this node is a voter and its orchestrator runs. V(always) asks them
-      for any node.
+      for any node. V(first_start) is for a new cluster, which has no quorum to lose. It replaces a process that
+      something else has started without asking.
     type: str
-    choices: [auto, always]
+    choices: [auto, always, first_start]
     default: auto
   leader_required:
     description: Whether the voters must agree on one leader before a stop and after a start. Only set this to V(false)

@@ -48,11 +48,16 @@ def _conflicting_addresses(node: ObservedNode) -> list[str]:
 
 
 def _listening_sockets(node: ObservedNode) -> set[str]:
-    conflicting = {f"{address}:{node.port:04X}" for address in _conflicting_addresses(node)}
-    sockets = set()
+    conflicting = _conflicting_addresses(node)
+    return {socket for address, socket in listeners(node) if address in conflicting}
+
+
+def listeners(node: ObservedNode) -> list[tuple[str, str]]:
+    """Return the local address and the name of each socket that listens on the orchestrator's port."""
+    sockets = []
     for table in ("tcp", "tcp6"):
         for line in (node.files.text(f"/proc/net/{table}", 4 * 1024 * 1024) or "").splitlines():
             fields = line.split()
-            if len(fields) > 9 and fields[1] in conflicting and fields[3] == _LISTENING:
-                sockets.add(f"socket:[{fields[9]}]")
+            if len(fields) > 9 and fields[1].endswith(f":{node.port:04X}") and fields[3] == _LISTENING:
+                sockets.append((fields[1].partition(":")[0], f"socket:[{fields[9]}]"))
     return sockets

@@ -91,6 +91,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     node.observation = _initial_observation(node)
     node.run_with_timeout("daemons", lambda: process.read_daemons(node), None)
     node.run_with_timeout("processes", lambda: process.read_processes(node), None)
+    node.run_with_timeout("starts", lambda: startup_probes.ignore_deployed_process(node), None)
     orchestrator_log.adopt_time_zone(node)
     gpus.start_probe(node)
     # The address of the orchestrator depends on its command line.

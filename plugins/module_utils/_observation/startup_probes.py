@@ -11,8 +11,9 @@ import shlex
 import typing as t
 
 from .._generation.managed_files import COMMAND_FILE, DROP_IN
-from .._node import procfs, secrets
+from .._node import command, procfs, secrets
 from .._release import installed as releases
+from .._release.layout import BASE_PYTHON, ENVIRONMENT
 from .._ringrift.launch import COORDINATOR_VARIABLE
 from .._ringrift.layout import USUAL_LOGS
 from .._service import job_processes, keeper, on_start, survival
@@ -21,7 +22,7 @@ from .._starts import discovery, invocation, processes, systemctl, unit_commands
 from .._starts.command_actions import parse_start_command
 from .._starts.mechanisms import CoordinatorEntry, Mechanism, coordinator_settings, primary_mechanism
 from .._starts.systemd import parse_unit, unit_settings
-from . import orchestrator_log, process, software
+from . import orchestrator_log, port_owner, process, software
 from .observed_node import ObservedNode
 
 if t.TYPE_CHECKING:
@@ -31,6 +32,19 @@ if t.TYPE_CHECKING:
 # After this many restarts, the log is read even if the orchestrator responds.
 CRASH_LOOP_RESTARTS = 3
 SYSTEMD_TIMEOUT = systemctl.SHOW_TIMEOUT + 1
+
+
+def ignore_deployed_process(node: ObservedNode) -> None:
+    """Disregard an orchestrator that does not listen, on a node that a run has installed but not set up yet.
+
+    The leader's auto-deployer starts one as soon as it finds the code. It lacks the token, and is no model for the
+    node's command. The node's first start replaces it.
+    """
+    path = node.main and releases.locate(node.files, node.parameters.get("path"), [_running_folder(node)])
+    is_installed = path and node.files.exists(f"{path}/{ENVIRONMENT}/{BASE_PYTHON}")
+    if is_installed and not (node.files.exists(COMMAND_FILE) or port_owner.listeners(node)):
+        node.processes = [scanned for scanned in node.processes if scanned["kind"] != command.ORCHESTRATOR]
+        node.main, node.arguments, node.environment = None, [], {}
 
 
 def read_startup(node: ObservedNode) -> None:

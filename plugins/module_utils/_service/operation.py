@@ -79,13 +79,13 @@ class ServiceOptions(ServiceControl):
     fallback_hosts_file: HostsFileRequest | None
     watchdogs: WatchdogPolicy
     unless_responding: bool
+    guard: t.Literal["auto", "always", "first_start"]
 
 
 class ServiceParameters(ServiceOptions):
     """The options of the module `orchestrator_service`, which documents them."""
 
     state: DesiredState
-    guard: t.Literal["auto", "always"]
     interval: float
     guard_timeout: float | None
     guard_age: float

@@ -26,7 +26,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "foreseen": {"type": "list", "elements": "str", "default": []},
     "newly_listed": {"type": "list", "elements": "str", "default": []},
     "endpoints": {"type": "dict", "default": {}},
-    "guard": {"type": "str", "choices": ["auto", "always"], "default": "auto"},
+    "guard": {"type": "str", "choices": ["auto", "always", "first_start"], "default": "auto"},
     "leader_required": {"type": "bool", "default": True},
     "window": {"type": "float", "default": 6},
     "interval": {"type": "float", "default": 1},

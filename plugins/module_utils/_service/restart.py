@@ -105,6 +105,7 @@ class Restart:
             # The duplicate may be the process that holds the port, and a supervisor may start it again.
             stops = starts = True
         resets_leader = parameters["reset_leader"] and is_running and node.voters.is_forced()
+        skips_guard = skips_guard or parameters["guard"] == "first_start"
         stops_voter = (stops or bool(duplicates)) and is_running and node.voters.is_voter and not skips_guard
         plan = Plan(
             stops,

@@ -23,6 +23,7 @@ from ..._observation._facts import (
     Observations,
     coordinator_settings,
     has_code,
+    is_fresh,
     is_from_dotenv,
     unknown_preferred_leader,
 )
@@ -116,8 +117,9 @@ def check_preferred_leader(view: ClusterView) -> t.Iterator[Finding]:
 
 
 def check_raft(view: ClusterView) -> list[Finding]:
-    """Report the voters on which the plan switches Raft off."""
-    return [_findings.make("RAFT_ELECTS", name, [_raft_evidence(view.plan)]) for name in _losing_raft(view.plan)]
+    """Report the voters on which the plan switches Raft off. A new one never has it on."""
+    names = (name for name in _losing_raft(view.plan) if not (name in view.observed and is_fresh(view.observed[name])))
+    return [_findings.make("RAFT_ELECTS", name, [_raft_evidence(view.plan)]) for name in names]
 
 
 def _losing_raft(plan: ClusterPlan) -> list[str]:

@@ -35,6 +35,9 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
     unguarded = is_embedded or (run_plan.get("recovering") and name in run_plan["voters"])
     # Voters only share a wave because they were down. If one has come up since, it must not stop with the others.
     shares_wave = name in run_plan["voters"] and len(set(wave["nodes"]) & set(run_plan["voters"])) > 1
+    # In a new cluster, it comes from the leader's auto-deployer, has Raft on, and lacks the keeper.
+    is_first_start = bool(run_plan.get("is_new_cluster"))
+    shares_wave = shares_wave and not is_first_start
     handover = run_plan.get("handover")
     takes_over = handover is not None and name == run_plan["successor"]
     endpoints, listed = run_plan["endpoints"], [*run_plan["voters"], *run_plan["former_voters"]]
@@ -47,6 +50,7 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
         "fallback_hosts_file": handover["hosts_file"] if handover and takes_over else None,
         "watchdogs": work["rivals"] or "leave",
         "unless_responding": work["only_unresponsive"] or (shares_wave and not unguarded and not work["back"]),
+        "guard": "first_start" if is_first_start else "auto",
         "reset_leader": work["reset_leader"],
         "enabled": True,
         "node_id": name,

@@ -69,7 +69,8 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
         changes_workers = bool(state.plan.get("changes_workers")) and not state.mac_restart.get("changed")
         earlier = _mac_plan.Earlier(state.plan, busy, held, changes_workers)
     else:
-        run_plan = {**run_plan, "changes_workers": _mac_plan.changes_workers(survey, run_plan)}
+        has_read_file = state.founding["restarted"].get("changed") and not run_plan["edits"]
+        run_plan = {**run_plan, "changes_workers": _mac_plan.changes_workers(survey, run_plan) and not has_read_file}
     has_new_workers = earlier.changes_workers if earlier else run_plan["changes_workers"]
     first_plan = earlier.plan if earlier else run_plan
     commit, revision = _mac_plan.commit_of_nodes(survey, first_plan), _mac_plan.revision(survey, first_plan)

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import empty_machine, software
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import empty_machine, software, startup_probes
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import BASE_PYTHON, UNFINISHED
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.repository import Repository
@@ -84,6 +84,25 @@ def test_the_environment_of_an_installation_wins_over_the_one_that_was_its_base(
     assert software.interpreter(node) == "/conda/bin/python"
     (tmp_path / "ai-service/venv" / BASE_PYTHON).write_text("/conda/bin/python\n")
     assert software.interpreter(node) == "/ai-service/venv/bin/python"
+
+
+@pytest.mark.parametrize("change", [None, "listens", "is_set_up", "is_foreign"])
+def test_what_the_auto_deployer_starts_on_a_new_node_is_no_orchestrator(tmp_path, change):
+    listener = "0: 01094064:2242 00000000:0000 0A 0:0 0:0 0 0 0 7"
+    files = {
+        f"ai-service/{SCRIPT}": "",
+        f"ai-service/venv/{'other' if change == 'is_foreign' else BASE_PYTHON}": "/usr/bin/python3",
+        "proc/net/tcp": listener if change == "listens" else "",
+        f"etc/ringrift/{'command' if change == 'is_set_up' else 'other'}": "",
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    node = ObservedNode({"node_id": "new", "path": "/ai-service"}, Files(str(tmp_path)))
+    node.main = {"kind": "orchestrator", "pid": 7, "argv": ["python", SCRIPT], "cwd": "/ai-service"}
+    node.processes = [node.main]
+    startup_probes.ignore_deployed_process(node)
+    assert (bool(node.main), bool(node.processes)) == (change is not None, change is not None)
 
 
 @pytest.mark.parametrize(("kind", "is_same"), [("virtiofs", True), ("ext4", False)])

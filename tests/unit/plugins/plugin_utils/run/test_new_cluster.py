@@ -151,6 +151,7 @@ def test_the_leader_starts_first_and_new_voters_start_without_raft(rented):
     assert [name for name in NODES if plan["nodes"][name]["planned"]["without_raft"]] == NODES[:3]
     assert all(launch.TOKEN_FILE in work["secrets"] for work in plan["nodes"].values())
     assert TOKEN not in repr(plan)
+    assert "RAFT_ELECTS" not in {finding["code"] for finding in plan["before"]["findings"]}
 
 
 def test_no_node_starts_if_the_leaders_installation_has_failed(rented):

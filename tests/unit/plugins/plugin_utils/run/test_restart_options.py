@@ -35,6 +35,14 @@ def test_the_gate_learns_which_pause_the_run_has_already_seen():
     assert options()["ended_pause"] is None
 
 
+@pytest.mark.parametrize(("is_new", "guard"), [(True, "first_start"), (False, "auto")])
+def test_only_a_new_cluster_replaces_voters_that_have_come_up_since_the_check(is_new, guard):
+    plan = partial.judgement({"nodes": {"a": acts.WORK}, "voters": ["a", "b", "c"]})
+    state = acts.state({**plan, "is_new_cluster": is_new}, {"a": NodeOutcome()})
+    given = _restart_node.service_options(state, "a", {**WAVE, "nodes": ["a", "b"]})
+    assert (given["guard"], given["unless_responding"]) == (guard, not is_new)
+
+
 def test_a_turn_ends_the_maintenance_of_a_removed_setting():
     assert options()["ends_maintenance"] is True
 
