@@ -13,6 +13,7 @@ import pytest
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import TOKEN_FILE
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
@@ -123,7 +124,9 @@ def has_read_the_hosts_file(operator, _before):
 
 
 def the_mac_runs_main_and_went_last(operator, before):
-    mac, starts = operator.cluster.mac, [process.started for process in operator.cluster.starts]
+    # It does not wait for the worker that trains, because the updated ones would get no work meanwhile.
+    others = (process for process in operator.cluster.starts if process.machine.name != operator.workers[-1])
+    mac, starts = operator.cluster.mac, [process.started for process in others]
     return all_run_main(operator, before) and mac.commit == operator.cluster.newest_commit and mac.started > max(starts)
 
 
@@ -150,7 +153,8 @@ def has_only_lost_the_collection(operator, before):
         for pattern in ("etc/ringrift/*", "var/lib/*", "etc/**/zz-*")
         for path in folder.glob(pattern)
     ]
-    return all_run_main(operator, before) and not remains
+    # The token is RingRift's own file.
+    return all_run_main(operator, before) and remains == [folder / TOKEN_FILE.lstrip("/") for folder in folders]
 
 
 def all_respond(operator, _before):
