@@ -19,7 +19,8 @@ from .._starts import discovery, systemctl
 from .observed_node import ObservedNode
 from .schema import TrainingService, WorkFolder
 
-MAX_SERVICES, LOG_LINES, LINE_LENGTH = 20, 4, 300
+MAX_SERVICES, SEARCHED_LINES, LINE_LENGTH = 20, 40, 300
+_ERROR = re.compile(r"ERROR|CRITICAL|\w(Error|Exception):")
 
 
 def probe(node: ObservedNode) -> list[TrainingService]:
@@ -102,13 +103,16 @@ def _work_folder(node: ObservedNode, path: str, metrics_path: str) -> WorkFolder
 
 
 def _last_lines(node: ObservedNode, unit: systemctl.UnitProperties, process: procfs.Process | None) -> list[str]:
+    """Return the latest error in the loop's log, if it has a recent one, and the last lines."""
     paths = [unit.get("FragmentPath", ""), *unit.get("DropInPaths", "").split()]
     log_file = discovery.log_file_of_unit("\n".join(node.files.text(path) or "" for path in paths if path))
     if process and not log_file:
         target = procfs.descriptor_target(process.pid, 2, node.procfs) or ""
         log_file = target if node.files.is_file(target) else None
     if log_file:
-        lines = node.files.tail(log_file, LOG_LINES)
+        lines = node.files.tail(log_file, SEARCHED_LINES)
     else:
-        lines = service_status.unit_log(unit["Id"], None, node.files, count=LOG_LINES) if unit else []
-    return [secrets.mask_text(line)[:LINE_LENGTH] for line in lines]
+        lines = service_status.unit_log(unit["Id"], None, node.files, count=SEARCHED_LINES) if unit else []
+    # After a failure, the loop still ends with its usual summary.
+    shown = [*list(filter(_ERROR.search, lines))[-1:], *lines[-3:]]
+    return [secrets.mask_text(line)[:LINE_LENGTH] for line in dict.fromkeys(shown)]

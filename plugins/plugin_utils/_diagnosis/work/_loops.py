@@ -81,7 +81,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
         if problem := _problem(service, loop, now):
             cause, text = problem
             words = ["systemctl", "status", name] if service["unit"] else ["ls", "-lt", name]
-            evidence = [f"{name} {text}", *reversed(service["last_lines"])]
+            evidence = [f"{name} {text}", *service["last_lines"]]
             yield _findings.make(cause, node.name, evidence, first=_findings.command_on_node(words, "reads"))
         if work and loop["unsaved_since"]:
             age = now - loop["unsaved_since"]

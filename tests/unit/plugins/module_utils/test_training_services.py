@@ -73,13 +73,13 @@ def test_a_supervisor_between_two_starts_holds_the_code(node):
 
 def test_a_stopped_unit_gets_its_remembered_folder_and_its_last_lines(node, tmp_path):
     (tmp_path / "unit").write_text(f"[Service]\nStandardOutput=append:{tmp_path}/log\n")
-    (tmp_path / "log").write_text("API_KEY=not-for-the-chat\nCUDA out of memory\n")
+    (tmp_path / "log").write_text("ERROR: no memory\n" + "done\n" * 5 + "API_KEY=not-for-the-chat\n")
     start = f"{{ path=python ; argv[]=python {tmp_path}/{layout.TRAINING_LOOP} --work-dir ${{DIR}} }}"
     node.units = {"t.service": {"ExecStart": start, "FragmentPath": f"{tmp_path}/unit", "UnitFileState": "enabled"}}
     node.parameters["loops"] = [{"path": node.folder, "metrics_path": f"{tmp_path}/log", "unit": "t.service"}]
     (service,) = of_checkout(node)
     assert (service["is_enabled"], service["work"]["path"]) == (True, node.folder)
-    assert service["last_lines"][-1] == "CUDA out of memory"
+    assert service["last_lines"][:2] == ["ERROR: no memory", "done"]
     assert "not-for-the-chat" not in str(service)
 
 
