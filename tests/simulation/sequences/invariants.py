@@ -66,13 +66,15 @@ class Invariants:
         cluster = self.cluster
         with cluster.simulating():
             before, self.has_repaired = State(self, name), False
+            protected = set(self.protected)
             yield before
             cluster.sleep(SETTLE_SECONDS)
             expected = (self.protected | before.stay_up) - self.stopped - self.in_maintenance
             frozen = [other for other in self.protected if (process := cluster.listener(other)) and process.frozen]
-            if name in frozen:
-                deadline = cluster.now + (400 if name in self.in_maintenance else HANG_SECONDS)
-                while cluster.now < deadline and not (cluster.responds(name) and self.is_up(name)):
+            # A run may also give the keeper to an orchestrator that hangs already.
+            for hung in (other for other in sorted(frozen) if other == name or other in expected - protected):
+                deadline = cluster.now + (400 if hung in self.in_maintenance else HANG_SECONDS)
+                while cluster.now < deadline and not (cluster.responds(hung) and self.is_up(hung)):
                     cluster.sleep(30)
 
             self.check_notes()

@@ -15,6 +15,7 @@ import sys
 import time
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _launchd
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import (
     _local_agents,
@@ -138,7 +139,7 @@ def test_the_mac_is_observed_without_the_resolver(mac, monkeypatch):
     edit_agent(mac, ProgramArguments=[*_local_mac.agent_of(mac.name).words, "--host", "127.0.0.1"])
     monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: pytest.fail("this can crash a forked process"))
     assert observe(mac, address="localhost").pid == before
-    assert _local_mac.request(_local_mac.agent_of(mac.name), mac.port, "/health")["pid"] == before
+    assert _local_mac.request(_local_mac.agent_of(mac.name), mac.port, api.health)["pid"] == before
 
 
 def test_a_second_leader_steps_down_and_can_lead_again(mac):
