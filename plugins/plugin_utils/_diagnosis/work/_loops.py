@@ -24,6 +24,8 @@ MAX_RESTARTS = 3  # TRAINING_LOOP.restarting
 COPY_SECONDS = 1500.0  # MODEL_UNSAVED.failing
 # A process that has stayed up for this long has recovered.
 RECOVERED_SECONDS = 3600.0
+# A unit also restarts a loop that has finished its iterations, within this many seconds.
+RESTART_SECONDS = 150.0
 # The end of a loop without a unit is reported for this long.
 ENDED_SECONDS = 86400.0
 FINISHED_STAGE, SKIPPED_RESULT = "complete", "exec-condition"
@@ -47,15 +49,15 @@ def _tracked(service: TrainingService, known: t.Sequence[Loop], now: float) -> L
     work, unit = service["work"], service["unit"]
     same = (loop for loop in known if (unit and loop["unit"] == unit) or (work and loop["path"] == work["path"]))
     earlier, metrics_at = next(same, None), work["metrics_at"] if work else None
-    if earlier is None:
-        # A unit also restarts a loop that has finished its iterations.
-        restarts = 0 if metrics_at and now - metrics_at < RECOVERED_SECONDS else service["restarts"]
-    elif earlier["metrics_at"] not in (None, metrics_at):
-        restarts = 0
-    else:
+    restarts = service["restarts"]
+    if earlier:
         is_new = abs((service["started_at"] or 0.0) - (earlier["started_at"] or 0.0)) > 5 and service["pid"]
         is_waiting = service["is_active"] and not (service["pid"] or unit)
-        restarts = earlier["restarts"] + max(service["restarts"] - earlier["unit_restarts"], bool(is_new or is_waiting))
+        restarts = max(restarts - earlier["unit_restarts"], int(bool(is_new or is_waiting)))
+    if earlier and earlier["metrics_at"] in (None, metrics_at):
+        restarts += earlier["restarts"]
+    elif metrics_at and (service["started_at"] or now) - metrics_at < RESTART_SECONDS:
+        restarts = 0
     copied_at = work["copied_at"] if work else None
     since = earlier["unsaved_since"] if earlier and earlier["copied_at"] == copied_at else None
     return Loop(

@@ -11,7 +11,7 @@ from ..._base._command import PlaybookCommand, RequiredStep, required_step
 from ..._base._outcome import OutcomeStatus
 from ..._base._request import Playbook
 from ..._findings._catalogue import Code
-from ..._observation import _facts, _features
+from ..._observation import _facts, _features, _services
 from ..._report import _job_text, _report_files, _request
 from ..._report._report_files import ChangingRun
 from ..._report._run_types import NodeCode
@@ -82,11 +82,13 @@ def _kept_nodes(state: RunState) -> list[str]:
 def update_notes(state: RunState) -> list[str]:
     """Return how to update each node that has kept its commit. The commands lead to the commit of the other nodes."""
     commit = next(filter(None, state.plan.get("commits", {}).values()), "")
-    request, seen = (
-        state.request._replace(revision=commit[:12] or state.request.revision),
-        _inputs.observations(state.checks()),
-    )
-    return [line for name in _kept_nodes(state) for line in _update_check.steps_for_kept(name, seen[name], request)]
+    request, lines = state.request._replace(revision=commit[:12] or state.request.revision), []
+    for name in _kept_nodes(state):
+        node = state.node(name)
+        last = node.final_check.get("observation")
+        observation = last if last and _services.holding_code(last) else node.first_check["observation"]
+        lines += _update_check.steps_for_kept(name, observation, request)
+    return lines
 
 
 def uninstalled_nodes(state: RunState) -> list[str]:

@@ -50,6 +50,7 @@ def found(*checks):
             "restarting",
         ),
         ([loop(), loop(restarts=4, started_at=NOW - 30, metrics_at=NOW - 100)], ""),
+        ([loop(), loop(restarts=4, started_at=NOW - 30, metrics_at=NOW - 400)], "restarting"),
         ([loop(unit=None, started_at=NOW - age) for age in (400, 300, 200, 100)], "restarting"),
         ([loop(unit=None, pid=None, started_at=None)] * 4, "restarting"),
         ([loop(unit=None), loop(**STOPPED, unit=None, result=None)], "ended"),
