@@ -281,7 +281,7 @@ def commit_own_work(mac):
     ("work", "detail"),
     [
         (edit, "uncommitted edits"),
-        (commit_own_work, "commits that they lack"),
+        (commit_own_work, "commits that are not pushed"),
         (lambda mac: mac.git("switch", "-qc", "idea"), "the branch idea"),
         (lambda mac: mac.git("switch", "-q", "--detach"), "no branch"),
     ],
