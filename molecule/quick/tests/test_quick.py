@@ -228,8 +228,13 @@ def test_rollback_brings_back_what_was_there(
     replace("true", "false")
     assert _run("rollback.yml")["after"]["leader_agreed"]
     replace("false", "true")
-    changed = _changed(before)
-    assert not changed, changed
+    # The repair has opened /etc/ringrift, and so has made the operator's file in it private for good.
+    private = [(name, "/etc/ringrift/node.conf") for name in VOTERS[1:]]
+    assert _changed(before) == [f"{name}: {path}" for name, path in private]
+    now = lab.snapshot()
+    for name, path in private:
+        kind, _mode, owner, content = before[name]["files"][path].split()
+        assert now[name]["files"][path].split() == [kind, "0600", owner, content]
     assert _commands() == commands
     assert _unit() == unit
 
