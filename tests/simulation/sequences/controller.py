@@ -408,7 +408,11 @@ class Run:
         playbook = f"ringrift.p2p.{name}" if folder is None else f"{folder}/{name}.yml"
         return [
             *(self.cluster.mac.replacements() if self.cluster.mac else ()),
-            (_local_mac, "_has_own_address", lambda _host, **_: self.cluster.mac is not None),
+            (
+                _local_mac,
+                "_has_own_address",
+                lambda _host, **_: bool(self.cluster.mac and self.cluster.mac.is_controller),
+            ),
             (context, "CLIARGS", {"args": [playbook], "extra_vars": extra_vars}),
             (_later_runs, "repeat", self._repeat_command),
             (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),

@@ -31,6 +31,8 @@ STOP_SECONDS = 8
 class Mac:
     """Runs the orchestrator in the operator's checkout, so both use the same hosts file."""
 
+    is_controller = True
+
     def __init__(self, cluster):
         self.cluster, self.home = cluster, cluster.folder / "home"
         self.hosts_file = self.home / "ai-service/config/distributed_hosts.yaml"

@@ -148,7 +148,7 @@ def test_an_update_that_the_mac_cannot_follow_changes_nothing(operator, option):
 
 def test_another_controller_cannot_update_the_whole_cluster(operator):
     operator.push()
-    operator.cluster.mac.plist.unlink()
+    operator.cluster.mac.is_controller = False
     run = play(operator, "update.yml")
     assert status(run) == "refused"
     assert f"Run this in a terminal on {MAC}" in run.report["next"]["why"]
