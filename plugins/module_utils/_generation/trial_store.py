@@ -108,7 +108,8 @@ class TrialStore(Store):
             if untested and folder and not earlier:
                 paths = [os.path.join(folder, name) for name in START_FILES]
                 own_entries = [entry for entry in arguments["desired"] if entry["path"] in paths]
-                new = self._desired_states(own_entries, (), True, None)[1]
+                removed = [path for path in arguments["remove"] if path in paths]
+                new = self._desired_states(own_entries, removed, True, None)[1]
                 self._save_last_good(pending, folder, new, _unstarted_changes(old_history, situation))
         if earlier and situation:
             # The keeper would have started the copy, not the current files.

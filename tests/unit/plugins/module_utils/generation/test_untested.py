@@ -196,7 +196,9 @@ def test_the_copy_has_the_token_of_the_file_that_an_earlier_release_named(node):
     (node.etc / "cluster-token").write_text("old-token\n")
     with (node.etc / "p2p.conf").open("a") as settings:
         settings.write(f"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE={node.etc}/cluster-token\n")
-    node.write("new", COPIED, token="mistyped")
+    files, former = node.files("new", "mistyped"), [str(node.etc / "cluster-token")]
+    situation = {"answered": True, "connected": True, "generation": "good", "protected": node.protected}
+    node.store.present(files, former, "new", situation=situation, untested=COPIED)
     assert node.start()[1]["RINGRIFT_CLUSTER_AUTH_TOKEN"] == "old-token"
 
 
