@@ -56,6 +56,7 @@ def test_a_second_run_forgets_every_result_that_only_some_runs_register():
     read = set(re.findall(r'"(_*p2p_\w+)"', (ROOT / "plugins/plugin_utils/_run/_state.py").read_text()))
     tasks = "".join(path.read_text() for path in ROOT.glob("roles/p2p/tasks/*.yml"))
     reset = yaml.safe_load((ROOT / "roles/p2p/tasks/forget.yml").read_text())[0]["ansible.builtin.set_fact"]
+    reset |= yaml.safe_load((ROOT / "roles/p2p/tasks/second_pass.yml").read_text())[-1]["ansible.builtin.set_fact"]
     # Each run registers these anew before it reads them.
     renewed = {"p2p_begun", "p2p_observed", "p2p_pause_answer", "__p2p_confirmation"}
     # These are only read if `p2p_unheard` has asked for them.

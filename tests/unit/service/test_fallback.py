@@ -304,7 +304,10 @@ def test_a_rollback_restores_the_files_between_the_stop_and_the_start():
     node = RecordedNode(generations=["first", "second"])
     node.recorded_startup = {"environ_base64": ""}
     result = node.turn(restore={"generation": "second", "run": "r1"}, enabled=True, expected_generation="other")
-    assert node.arguments("Store.rolled_back") == [("second", True, "r1", None, ()), ("second", False, "r1", None, ())]
+    assert node.arguments("Store.rolled_back") == [
+        ("second", True, "r1", None, (), None),
+        ("second", False, "r1", None, (), None),
+    ]
     calls = ("Store.rolled_back", "Manager.stop", "Manager.reload", "Manager.enable", "Manager.start")
     assert node.order(*calls) == ["Store.rolled_back", "Manager.stop", "Store.rolled_back", "Manager.start"]
     part(result, restored=files("first", "second"), failed_at=None, started_after=0)

@@ -13,6 +13,7 @@ import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import NodeResults
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports, _probe_plan
@@ -133,7 +134,9 @@ def test_the_public_port_is_tried_while_the_node_is_observed(monkeypatch, drops)
         observe.RunState, "load", lambda _variables: types.SimpleNamespace(setup=setup, rolls_back=False)
     )
     monkeypatch.setattr(_open_ports, "start_attempt", lambda *target: events.append(target) or (lambda _seen: drops))
-    monkeypatch.setattr(node_info.ActionModule, "run", lambda *_rest: events.append("observed") or {"observation": {}})
+    monkeypatch.setattr(
+        node_info.ActionModule, "run", lambda *_rest: events.append("observed") or {"observation": {"services": []}}
+    )
     action = object.__new__(observe.ActionModule)
     action._task = types.SimpleNamespace(args={})
     action._connection = types.SimpleNamespace(transport="ssh")
@@ -148,7 +151,7 @@ def test_the_public_port_is_tried_while_the_node_is_observed(monkeypatch, drops)
 def options_for(monkeypatch, hosts_file, task="stabilize", **variables):
     setup = _probe_plan.plan_probes(hosts_file.encode(), "hosts.yaml", healthy.SETTINGS, ["hetzner-0"])
     state = types.SimpleNamespace(
-        setup={**setup, "settings": healthy.SETTINGS},
+        setup={**setup, "settings": healthy.SETTINGS, "activity": _activity.empty()},
         is_verifying=False,
         expected_nodes=list,
         node=lambda _name: NodeResults({}),

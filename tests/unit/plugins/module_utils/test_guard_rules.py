@@ -70,9 +70,10 @@ def test_the_evidence_gives_a_different_reason_for_each_kind_of_voter():
     assert "heartbeat" in unseen and "(" not in unseen
 
 
-def test_the_candidate_is_only_a_witness_for_the_only_other_voter():
+def test_the_candidate_is_only_a_witness_if_one_other_voter_is_enough():
     assert guard.may_stop("a", views_of(["a", "b"]), ["a", "b"], 10.0, minimum_voters=2)["allowed"]
-    assert guard.may_stop("a", views_of(THREE, c=DOWN), THREE, 10.0, minimum_voters=1)["alive"] == []
+    assert guard.may_stop("a", views_of(THREE, c=DOWN), THREE, 10.0, minimum_voters=1)["alive"] == ["b"]
+    assert guard.may_stop("a", views_of(THREE, c=DOWN), THREE, 10.0, minimum_voters=2)["alive"] == []
     assert guard.may_stop("a", views_of(THREE, c=DOWN), THREE, 10.0, expected_alive=["a"])["alive"] == []
 
 

@@ -23,6 +23,9 @@ def test_the_first_check_does_not_call_an_idle_gpu_healthy_while_work_waits(clus
     cluster.idle()
     cluster.add("training", "pending")
     cluster.check()
+    # The Mac of this cluster is no voter, which alone would make the verdict worse.
+    for finding in _verdict.standing_risks(cluster.report["after"]):
+        finding["muted"] = {"reason": "accepted"}
     assert _verdict.of_report(cluster.report) == "partial"
     assert f"Idle while work waits, and not seen working lately: {WORKER}." in _headline.lines(cluster.report)
     cluster.run("selfplay")

@@ -135,7 +135,7 @@ def test_only_a_node_that_was_checked_with_the_system_python_needs_no_discovery(
 @pytest.mark.parametrize(("setting", "skips_discovery"), [("auto_silent", True), ("/opt/bin/python", False)])
 def test_a_check_does_not_override_the_interpreter_in_the_configuration(monkeypatch, setting, skips_discovery):
     monkeypatch.setenv("ANSIBLE_PYTHON_INTERPRETER", setting)
-    monkeypatch.setattr(node_info.ActionModule, "run", lambda *_arguments: {"observation": {}})
+    monkeypatch.setattr(node_info.ActionModule, "run", lambda *_arguments: {"observation": {"services": []}})
     variables = {"inventory_hostname": "a", "p2p_begun": {"scope": ["a"], "public_addresses": {"a": None}}}
     action = object.__new__(observe.ActionModule)
     action._task, action._connection = types.SimpleNamespace(args={}), types.SimpleNamespace(transport="local")

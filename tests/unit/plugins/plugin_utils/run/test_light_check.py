@@ -11,6 +11,7 @@ import types
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import observe
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import NodeResults
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _heartbeat_wait, _probe_plan
 from ansible_collections.ringrift.p2p.tests.support import healthy
@@ -39,7 +40,8 @@ def wait_for(cluster, awaited, **options):
 
 
 def test_every_check_is_brief_and_one_node_reads_the_queue(cluster, monkeypatch):
-    state = types.SimpleNamespace(setup=setup_of(cluster), expected_nodes=list, node=lambda _name: NodeResults({}))
+    setup = {**setup_of(cluster), "activity": _activity.empty()}
+    state = types.SimpleNamespace(setup=setup, expected_nodes=list, node=lambda _name: NodeResults({}))
     monkeypatch.setattr(observe.RunState, "load", lambda _variables: state)
     action = object.__new__(observe.ActionModule)
     action._templar = types.SimpleNamespace(template=lambda value: value)
