@@ -8,6 +8,7 @@ from pathlib import Path
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 
 # A threshold is a constant with its meaning above it, after `#:`, and its code or cause beside it.
@@ -21,27 +22,53 @@ A finding is one cause of a problem, on one node or in the whole cluster. Its na
 suffix if that code has several causes. Critical and high findings send an alert, unless you
 [mute](../routine.md#mute-a-finding) them.
 
-`stabilize` repairs those that are marked. For each finding, `reports/latest/report.html` has the evidence, the remedy
-and the command for your node.
+`stabilize` repairs those that are marked. Where a remedy mentions a command or the evidence,
+`reports/latest/report.html` has them for your node. It also says what to do if the finding remains. Findings about
+public seeds, relays, the firewall setting and the limit of 300 s are for [earlier RingRift](earlier-ringrift.md).
 
 A finding about work that is not handed out, done or delivered stays until a check has seen that work succeed. A busy
 moment or a restart does not resolve it."""
-LIMITS = """## What a check misses
+LIMITS = f"""## What a check misses
 
 - Errors that only show in the Mac's log, unless the check runs on that Mac.
-- Idle GPUs and stuck work, unless checks are at most two hours apart. These findings compare several checks.
+- Idle GPUs and stuck work, unless checks are at most {_activity.MAX_GAP / 60:g} minutes apart.
+  These findings compare several checks.
 - Errors that harm no outcome. They send no alert, and one that is logged only once is not reported.
 - A training that runs twice, and one hung self-play job among working ones.
 - Stalls of less than 2.5 s, and short stalls that occur only every few minutes.
 - A training that keeps computing without a result, and work that waits in a follower's own queue.
-- Self-play that computes, but saves no games.
-- A lost model that a newer one replaces, on its node or on the leader, before a check has seen it.
+- With earlier RingRift, a lost model that a newer one replaces before a check has seen it.
 - A GPU fault that only shows under load. A check never starts CUDA, so that it cannot disturb a job."""
+
+# A run fills these in. The page describes them instead.
+PLACEHOLDERS = {
+    "<change>": "code or settings",
+    "<failover>": f"{_catalogue.STABILIZE} -e p2p_leader=<node>",
+    "<rollback>": str(_catalogue.ROLLBACK),
+    "-l NODE": "-l <node>",
+}
+
+
+def _remedy(cause: _catalogue.Cause) -> str:
+    """Return a cause's remedy as a table cell, with its commands spelled as in a checkout."""
+    text = _catalogue.CAUSES[cause].remedy.replace("<cause>", f"`{cause}`")
+    # In a report, the command follows a final colon.
+    text = re.sub(r"\bthis (on \S+|there):$", r"the command \1.", text)
+    text = re.sub(r":$", ".", text)
+    for placeholder, description in PLACEHOLDERS.items():
+        text = text.replace(placeholder, description)
+    text = re.sub(r"(?<=ansible-playbook )ringrift\.p2p\.(\w+)", r"playbooks/\1.yml", text)
+    text = re.sub(r"\bNODE\b", "<node>", text).replace("|", r"\|")
+    # Markdown would take a placeholder outside code for an HTML tag.
+    parts = re.split("(`[^`]*`)", text)
+    return "".join(part if part.startswith("`") else re.sub(r"<[a-z-]+>", r"`\g<0>`", part) for part in parts)
 
 
 def _row(cause: _catalogue.Cause) -> str:
     entry = _catalogue.CAUSES[cause]
-    return f"| `{cause}` | {entry.severity}{', repaired' if entry.repair else ''} | {entry.summary} |"
+    return (
+        f"| `{cause}` | {entry.severity}{', repaired' if entry.repair else ''} | {entry.summary} | {_remedy(cause)} |"
+    )
 
 
 def _readable(name: str, value: float) -> str:
@@ -66,7 +93,8 @@ def page() -> str:
     lines = [INTRODUCTION]
     for topic in _catalogue.TOPICS:
         title = str(topic.__doc__).removeprefix("The causes about ").removesuffix(".")
-        lines += ["", f"## {title[0].upper()}{title[1:]}", "", "| Cause | Severity | Meaning |", "|---|---|---|"]
+        lines += ["", f"## {title[0].upper()}{title[1:]}", ""]
+        lines += ["| Cause | Severity | Meaning | Remedy |", "|---|---|---|---|"]
         lines += map(_row, topic.CAUSES)
     lines += ["", "## Thresholds", "", "| Finding | Value | Meaning |", "|---|---|---|", *_thresholds(), "", LIMITS]
     return "\n".join(lines) + "\n"

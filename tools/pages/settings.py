@@ -21,7 +21,7 @@ Pass a setting with `-e`, or put it into `inventory/group_vars/p2p.yml` to keep 
 stops the run before it changes anything. Durations are in seconds, and can also be written as `90s`, `3m` or `1h30m`.
 
 Most operators only need the first table. `ansible-doc -t role ringrift.p2p.p2p ringrift.p2p.orchestrator` has the
-details of the others.
+details of the others. Those about relays and the firewall are for [earlier RingRift](earlier-ringrift.md).
 """
 EVERYDAY = (
     "p2p_busy",

@@ -93,7 +93,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     ),
     "leader_stalled": Obstacle(
         "<leader> sends heartbeats, but does not respond. It may be stalled, so check again. If that lasts, restart "
-        "its orchestrator, with its own hosts file naming it as `preferred_leader`.",
+        "its orchestrator with the cluster's hosts file.",
         DIAGNOSE,
         waits=True,
     ),

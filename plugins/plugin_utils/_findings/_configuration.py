@@ -17,6 +17,7 @@ from ._entry import (
     FETCH_HOSTS_FILE,
     PREVIEW,
     RESTART_NODE,
+    STABILIZE,
     STABILIZE_NODE,
     UPDATE,
     UPDATE_ALL,
@@ -77,7 +78,8 @@ CAUSES: dict[Cause, Entry] = {
     "FILE_CONTRADICTION.coordinator": Entry(
         "low",
         "A coordinator is not part of the cluster",
-        "Correct preferred_leader, coordinator_nodes or elo_sync.coordinator.",
+        "Correct `coordinator_nodes` or `elo_sync.coordinator`. If it is the preferred leader, choose another one with "
+        f"`{STABILIZE} -e p2p_leader=<node>`.",
         first=PREVIEW,
     ),
     "FILE_CONTRADICTION.nat_missing": Entry(

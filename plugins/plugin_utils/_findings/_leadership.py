@@ -127,7 +127,7 @@ CAUSES: dict[Cause, Entry] = {
     "LEADER_DOWN.follows": Entry(
         "critical",
         "The preferred leader is running but does not lead",
-        "Restart <leader> with its name as `preferred_leader` in its own hosts file, or choose another leader.",
+        "Restart <leader> with the cluster's hosts file, or choose another leader with `p2p_leader`.",
         first=STABILIZE.with_variables(p2p_leader="<node>"),
         headline="The preferred leader <leader> is running but does not lead.",
         fails_run=True,
@@ -223,8 +223,8 @@ CAUSES: dict[Cause, Entry] = {
     "LEADER_UNKNOWN": Entry(
         "high",
         "The preferred leader is not in the hosts file, and no node sees it",
-        "Correct or remove `preferred_leader` in the hosts file. If it is your own machine, start its orchestrator. "
-        "Until then, the current coordinator is kept.",
+        "If it is your own machine, start its orchestrator. Otherwise, choose the leader with "
+        f"`{STABILIZE} -e p2p_leader=<node>`. Until then, the current coordinator is kept.",
         "`preferred_leader` must be the name of a host, or the node ID of your own machine.",
         first=PREVIEW,
     ),

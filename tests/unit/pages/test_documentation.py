@@ -112,3 +112,11 @@ def test_the_causes_in_the_manual_exist():
     named["docs/reference/upgrading.md"] -= set(_catalogue.RETIRED_CAUSES)
     assert "NO_WORK.refused" in named["docs/routine.md"]
     assert set().union(*named.values()) <= set(_catalogue.CAUSES)
+
+
+def test_the_remedy_of_each_cause_can_be_looked_up():
+    rows = re.findall(r"^\| `(\S+)` \| [a-z, ]+ \| .+ \| (.+) \|$", make.PAGES["reference/findings.md"](), re.MULTILINE)
+    remedies = dict(rows)
+    assert remedies.keys() == _catalogue.CAUSES.keys()
+    assert "`ansible-playbook playbooks/stabilize.yml -e p2p_leader=<node>`" in remedies["LEADER_DOWN.exited"]
+    assert not [cause for cause, text in rows if "<" in re.sub("`[^`]*`", "", text)]
