@@ -148,9 +148,9 @@ CAUSES: dict[Cause, Entry] = {
     "NO_WORK.leader_unreachable": Entry(
         "high",
         "The node can't connect to the leader's port, so it gets no training",
-        f"Connect the node to Tailscale, and in userspace mode set `{PROXY_VARIABLE}` for its orchestrator. Or give "
-        "<leader> an address that the node reaches (`p2p_public_host`), and open its port in any firewall between "
-        "them. Or make a public node the leader (`p2p_leader`).",
+        "Connect the node to Tailscale, and open the port of <leader> in any firewall between them. With earlier "
+        f"RingRift, you can also set `{PROXY_VARIABLE}` in userspace mode, give <leader> an address that the node "
+        "reaches (`p2p_public_host`), or make a public node the leader (`p2p_leader`).",
         "The node may look busy, because it starts self-play by itself. Relays only carry its heartbeats.",
         first=DIAGNOSE,
         fails_run=True,
