@@ -20,10 +20,12 @@ SIGTERM_RECEIVED = re.compile(r"SIGNAL RECEIVED: SIGTERM")
 # RingRift's orchestrator logs this, but only watches its event loop for 0.1 s in every 5 s.
 STALL_MESSAGE = "Event loop blocked for"
 # A healthy orchestrator logs these all the time. It lacks Prometheus, gets no lease unless it is a voter, takes the end
-# of any self-play for a failure, and repeats what its queue and the stall probe already show.
+# of any self-play for a failure, and repeats what its queue and the stall probe already show. A plateau
+# is a normal part of a training.
 HARMLESS_ERRORS = re.compile(
     r"Failed to start monitoring services|Failed to acquire voter lease quorum|Selfplay \S+ failed: None$"
     r"|Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed|Event loop blocked|\[RemoteP2PRecovery\]"
+    r"|Training plateau for "
 )
 # The loop that sends the heartbeats logs this for every exception, and then skips the rest of its round. A restart with
 # the same software repeats those that are mistakes in its code or installation.

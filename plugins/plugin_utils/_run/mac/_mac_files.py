@@ -11,7 +11,7 @@ import typing as t
 from ....module_utils._node import files, hosts_digest
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, WORK_SWITCHES, is_switched_on
 from ....module_utils._starts.environment_files import is_true
-from ..._base import _regular_file
+from ..._base import _regular_file, _text
 from ._local_agents import Agent, load_plist, work_switches
 
 
@@ -50,7 +50,11 @@ def agent_edit(agent: Agent, variables: t.Mapping[str, str]) -> Edit | None:
     plist = load_plist(agent.content)
     plist.setdefault("EnvironmentVariables", {}).update(variables)
     kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
-    changes = " and ".join(f"{'set' if value else 'cleared'} {name}" for name, value in variables.items())
+    names = {
+        "set": list(filter(variables.get, variables)),
+        "cleared": [name for name in variables if not variables[name]],
+    }
+    changes = " and ".join(f"{verb} {_text.join_names(changed)}" for verb, changed in names.items() if changed)
     description = f"{changes} in {os.path.basename(agent.service.path)}"
     return Edit(os.path.realpath(agent.service.path), plistlib.dumps(plist, fmt=kind, sort_keys=False), description)
 

@@ -64,6 +64,7 @@ def test_an_error_that_is_over_or_rare_and_a_warning_are_no_finding(cluster, fie
         lines("Connection refused to 192.0.2.9:4000", logger="swim.transport.tcp"),
         lines("Selfplay autonomous-1 failed: None"),
         lines("Failed to start monitoring services"),
+        lines("Training plateau for hex8_3p: stalled 0 epochs"),
         lines("An old error", ago=2000),
         lines("Cycle complete", "INFO"),
     ],
