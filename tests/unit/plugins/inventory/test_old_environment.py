@@ -68,7 +68,8 @@ def run(program, folder, playbook="diagnose", collections=ROOT / "playbooks/coll
         check=False,
     )
     assert done.returncode != 0
-    assert "Traceback" not in done.stdout + done.stderr
+    # Ansible itself shows the traceback of a plugin whose source is broken.
+    assert "Traceback" not in done.stdout + done.stderr or "a_missing_library" in done.stderr
     return done.stderr
 
 
