@@ -856,3 +856,143 @@ releases:
       name: run_step
       namespace: ''
     release_date: '2027-01-05'
+  3.0.0:
+    changes:
+      breaking_changes:
+      - 'A GPU node whose entry switches off both training and self-play is left as
+        it is. If that was a mistake, remove the two lines. A GPU node with ``role:
+        coordinator`` now gets both kinds of work.'
+      - A cluster with ``PORT_OPEN`` or ``LEADER_NOT_VOTER`` is ``degraded``. Follow
+        ``next``, or mute the finding.
+      - A run that changes nodes is refused if a ``p2p_*`` setting of the run differs
+        between nodes. Move it from ``host_vars`` to ``group_vars/p2p.yml``.
+      - Every run that can change nodes exits with an error unless its result is ``done``.
+        A script that should accept a ``stabilize`` that has skipped busy nodes must
+        read ``result=`` in the summary line.
+      - No run moves a node's branch that has unpushed commits. Push them, or rename
+        the branch.
+      - Nodes need Python 3.10 or later, and an older one is reported when it is checked.
+        Set ``ansible_python_interpreter`` to a newer Python.
+      - On an empty machine, ``orchestrator_python`` is the base of a new virtual
+        environment, which gets the requirements. To install no packages, set ``orchestrator_requirements_files``
+        to an empty list.
+      - On today's RingRift, an update of all nodes is refused if the leader can't
+        follow it. Run it on the Mac if that leads, or select the nodes with ``-l``.
+      - The controller needs Python 3.15 and ansible-core 2.22. Run ``python3.15 -m
+        venv --clear .ansible-venv``, install ``ansible-core`` there, and run ``schedule.yml``
+        again. An older environment is refused with these commands.
+      - The rollback of an update keeps the repairs of the same run, and also takes
+        the Mac back. To undo the repairs too, run ``rollback`` once more.
+      - '``rollback`` skips a node whose earlier files would make it a second leader,
+        also with ``p2p_run=0``. Make the edit that ``next`` names, and run it again.'
+      - '``run.required_step`` in ``report.json`` is an object instead of a list.
+        Scripts should read ``next``.'
+      - '``setup`` restarts the nodes whose trainings a crash would still kill, disables
+        their watchdogs, and switches off RingRift''s remote healers. To keep these,
+        set ``orchestrator_disable_rivals: false`` or ``orchestrator_remote_healers:
+        true``. To restart nothing, run ``protect``.'
+      bugfixes:
+      - A ``git pull`` that depends on RingRift's switch for updates is not reported
+        while that is off.
+      - A failed item counts with all its attempts, so that the first one shows its
+        error.
+      - A failover to a voter works if the dead leader is one of three voters, and
+        is ``done`` when the new leader leads.
+      - A half-built environment is rebuilt, and an installation waits for the pip
+        of an interrupted run.
+      - 'A machine with ``status: offline`` leaves the seed lists like a retired one,
+        and the same run restarts the nodes that still dial its public address. Pinned
+        seeds stay.'
+      - A node is not started in a folder that another node uses on a shared volume.
+        Every file system counts as shared unless it is known to be local.
+      - A scheduled check alerts once a day if its environment is too old, or if the
+        collection can't be loaded.
+      - A unit's stop commands that kill jobs no longer run, in any stop that the
+        collection makes.
+      - An installation accepts the key of a new git host, works with a small ``/tmp``,
+        and refuses ``orchestrator_repository_key_file`` instead of ignoring it.
+      - An update or a rollback no longer changes the code under these services. An
+        update names the nodes that keep their commit.
+      - If a commit needs other packages, ``next`` installs them on the nodes and
+        names the Mac's command. It leaves an installed PyTorch as it is.
+      - RingRift's training loop, self-play worker and evaluator no longer delay the
+        restart of their node's orchestrator.
+      - The advice in a quoted error is no longer masked because it follows a word
+        such as ``token``.
+      - The check of jobs sends the token with its request for ``/loops/status``,
+        and reports a refusal.
+      - The daily message lists the alerts that have cost no GPU hours. A broken pipe
+        no longer hides an offline controller, an empty machine causes no ``TOKEN_MISMATCH``,
+        and a stopped Mac is not listed as a worker.
+      - The models and the claims of today's RingRift are found, so that a restart
+        waits for a model's hand-over.
+      - The remains of a package that was not removed completely no longer break the
+        probe of packages or an installation.
+      - The reminder of an unfinished task could move all nodes back to an old commit,
+        or finish a removal that was cancelled before any change. It now needs a change,
+        only covers the remaining nodes, and ends with a newer commit or after a week.
+      major_changes:
+      - A check judges a training loop by its progress (``TRAINING_LOOP``), and the
+        table shows its iteration and stage.
+      - The scheduled check and ``stabilize`` save each training loop's best network
+        and metrics in ``p2p_networks_directory``. Run ``schedule.yml`` again to enable
+        that.
+      - Today's RingRift, which requires a token and listens only on Tailscale, gets
+        only Tailscale addresses and no relays. Earlier RingRift keeps its public
+        seeds and relays.
+      - '``setup.yml`` turns empty machines into a cluster, without options. It lists
+        all that only you can do, takes the code from the checkout that holds the
+        hosts file, creates the token, and starts the leader first. A Mac without
+        a launchd agent gets one.'
+      minor_changes:
+      - A Mac that keeps dropping the lead for lack of ``RINGRIFT_IS_COORDINATOR``
+        is reported, and its restart sets the variable.
+      - A check names the entry in RingRift's ``config/node_roles.yaml`` that keeps
+        a GPU from its work.
+      - A copy of a model must leave 10 GB free, instead of 30 % of the disk.
+      - A machine that answers at one of RingRift's built-in seed addresses and is
+        no member is reported (``SEED_FOREIGN``).
+      - A new node gets the cluster's token from RingRift's file on the controller,
+        so a vault is optional.
+      - A node that needs Tailscale and has none gets the command to join. Userspace
+        Tailscale is reported, because RingRift can't claim work through it.
+      - A node whose ``/usr/bin/python3`` is missing or too old is checked with the
+        Python in ``/opt/conda``, ``/usr/local`` or ``/venv/main``.
+      - A run repairs the cluster before it installs RingRift, and holds no lease
+        during an installation.
+      - A worker whose version text differs from that of today's leader is reported,
+        because it gets no work. Updates, rollbacks and repairs give nodes the leader's
+        branch and ``core.abbrev``.
+      - An installation chooses a Python that meets RingRift's ``requires-python``,
+        also in ``/opt/conda``. It keeps the machine's PyTorch only if an array passes
+        through the GPU, and otherwise installs the pinned one. A failure gets advice
+        by its cause.
+      - An update from the earlier RingRift to today's lists all that the nodes and
+        the Mac lack, before it changes anything.
+      - The plan says when it switches Raft off.
+      - The roles write a node's startup files, GPU role and on-start hook in one
+        task. Private modules say so in the first word of their description.
+      - The scheduled check also copies missing models to the leader, and a model
+        that was overwritten before that is reported.
+      - The token is read from, and written to, RingRift's own ``/etc/ringrift/cluster_auth_token``.
+        A run gives that folder to root.
+      - '``next`` finishes what a run has left open before it turns to a standing
+        finding on another node.'
+      - '``orchestrator_autostart`` switches self-play and training on for the orchestrators
+        of today''s RingRift, including the Mac''s. Until it is set, a check reports
+        that the cluster starts no work.'
+      release_summary: The collection supports today's RingRift, sets up a cluster
+        from rented machines, and saves each training loop's best network. It needs
+        Python 3.15.
+      security_fixes:
+      - A password in ``orchestrator_repository`` no longer stays in ``.git/config``.
+        Remove it there on the nodes that 2.0.0 has installed.
+      - Another node's ``origin`` can no longer run as a command on an empty machine.
+    fragments:
+    - 3.0.0-new-cluster.yml
+    - 3.0.0-next-and-setup.yml
+    - 3.0.0-python.yml
+    - 3.0.0-todays-ringrift.yml
+    - 3.0.0-training-loop.yml
+    - 3.0.0-work.yml
+    release_date: '2027-01-08'

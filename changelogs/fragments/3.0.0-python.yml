@@ -2,6 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+release_summary: >-
+  The collection supports today's RingRift, sets up a cluster from rented machines, and saves each training loop's best network. It needs Python 3.15.
 breaking_changes:
   - The controller needs Python 3.15 and ansible-core 2.22. Run ``python3.15 -m venv --clear .ansible-venv``, install ``ansible-core`` there, and run
     ``schedule.yml`` again. An older environment is refused with these commands.
