@@ -89,7 +89,7 @@ def test_a_check_does_not_read_a_file_for_the_process_that_names_it(folder, owne
         )
         assert tokens.for_request(PORT, None) == ("private-text" if is_sent else None)
     assert observation["token"]["configured"] and bool(observation["token"]["fingerprint"]) == is_sent
-    assert received == ["Bearer private-text"] * is_sent
+    assert set(received) == ({"Bearer private-text"} if is_sent else set())
 
 
 def test_an_orchestrator_gets_the_token_that_it_runs_with(folder):

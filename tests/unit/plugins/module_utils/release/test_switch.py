@@ -102,7 +102,7 @@ class Node:
     def fetch(self, revision, check, reference="refs/heads/main"):
         parameters = {"path": str(self.tree), "revision": revision, "reference": reference, "requirements": []}
         paths = {"interpreter": "/usr/bin/python3", "import_folders": [], "user_base": None}
-        return checkout_request.run({**parameters, **paths}, check)
+        return checkout_request.run({**parameters, **paths, "branch": None, "id_length": None}, check)
 
     def update(self, revision, branch="main"):
         """Preview an update and run it. Both must report the same, and the preview must change nothing."""
