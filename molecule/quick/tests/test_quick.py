@@ -234,7 +234,10 @@ def test_rollback_brings_back_what_was_there(
     now = lab.snapshot()
     for name, path in private:
         kind, _mode, owner, content = before[name]["files"][path].split()
-        assert now[name]["files"][path].split() == [kind, "0600", owner, content]
+        # The folder's former owner, who still owns the token, keeps reading the file through its group.
+        user, group = containers.execute(name, "stat", "-c", "%u %g", "/etc/ringrift/cluster_auth_token").split()
+        rights = ["0600", owner] if user == "0" else ["0640", f"{owner.partition(':')[0]}:{group}"]
+        assert now[name]["files"][path].split() == [kind, *rights, content]
     assert _commands() == commands
     assert _unit() == unit
 

@@ -37,7 +37,8 @@ class StartLeader(_task_context.RunAction):
     def compute_result(self, task_vars: Variables) -> ActionResult:
         state, source = RunState.load(task_vars), _task_context.hosts_file_path(self, task_vars)
         start, settings, done = state.plan["founding"]["mac"], state.setup["settings"], []
-        assert start is not None
+        if start is None:
+            return {"changed": False}
         name = start["name"]
         try:
             if not start["has_agent"]:
