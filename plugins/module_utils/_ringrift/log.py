@@ -51,7 +51,7 @@ CLAIM_REFUSED = re.compile(
     r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)"
 )
 CLAIM_DISABLED = re.compile(r"\[capacity\] (?P<node>\S+) rejected for (?P<type>training|selfplay): \w+_enabled=false")
-# The leader gives an item this error when it takes back a claim that has no result, as after a restart of the worker.
+# The leader gives an item this error when it cancels a claim that has no result, as after a restart of the worker.
 LOST_CLAIM = re.compile(r"timeout$|reset_stale_claimed|Job timed out")
 CLAIM_FROM_UNKNOWN = re.compile(r"Rejected claim from unknown node: (?P<node>\S+)")
 
