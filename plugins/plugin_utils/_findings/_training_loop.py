@@ -52,11 +52,11 @@ CAUSES: dict[Cause, Entry] = {
         "unit.",
         first=_STATUS,
     ),
+    # Every iteration of a healthy loop leads to this, so it only counts as a repair once the copy is overdue.
     "MODEL_UNSAVED.due": Entry(
         "low",
         "The training loop's best network or metrics are not saved yet",
         "`stabilize` and the scheduled check copy them to `p2p_networks_directory`.",
-        repair="models",
     ),
     "MODEL_UNSAVED.failing": Entry(
         "high",

@@ -226,7 +226,7 @@ _AFTER_SUCCESS = (
             "`status: offline` for it."
         ),
     ),
-    _about(lambda end: next(iter(end.findings.of_causes("NO_WORK.switched_off")), None)),
+    _about(lambda end: next(iter(end.findings.of_causes("NO_WORK.switched_off", "MODEL_UNSAVED.due")), None)),
     Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
     Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     Step(lambda _: True, lambda _: _NOTHING),

@@ -124,6 +124,17 @@ def test_only_the_scheduled_check_and_a_repair_save(scene):
     assert not scene.play("stabilize").report["changes"]
 
 
+def test_a_network_that_is_only_due_is_no_fault(scene):
+    scene.iterate("a")
+    run = scene.play("diagnose")
+    assert not run.report["problems"]
+    assert "playbooks/stabilize.yml" in "\n".join(run.screen)
+    run = scene.check()
+    assert "needs repairs" not in "\n".join(run.screen)
+    assert not run.report["problems"]
+    assert scene.saved() == {"lane-1": ["a"]}
+
+
 def test_a_recreated_folder_begins_a_series_and_each_keeps_its_last_networks(scene, monkeypatch):
     monkeypatch.setattr(_network_archive, "KEPT_NETWORKS", 2)
     for rows in ("a", "ab", "abc", "", "x", "xy"):
