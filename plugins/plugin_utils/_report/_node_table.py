@@ -5,12 +5,13 @@
 
 from .._base import _text
 from .._findings._catalogue import Trait
-from . import _history, _resolution, _snapshot
+from . import _history, _layout, _resolution, _snapshot
 from ._types import ClusterSnapshot, Coverage, NodeSummary
 
 HEADER = ("NODE", "ROLE", "STATE", "UP FOR", "JOBS", "GPU", "DISK", "CODE")
 # In a larger cluster, only the nodes that need attention are listed.
 MAX_NODES = 30
+NOT_SAVED = "NOT SAVED"
 _ROLES = ("leader", "voter", "worker", "-")
 _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 
@@ -24,6 +25,10 @@ def lines(snapshot: ClusterSnapshot, coverage: Coverage, width: int | None = Non
     while width and len(widths) > 3 and sum(widths) + 2 * (len(widths) - 1) > width:
         widths.pop()
     table = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in (HEADER, *shown)] if shown else []
+    # The operator gives up a machine if he does not see this mark, so no omitted column or row may hide it.
+    unsaved = [name for name, node in snapshot["nodes"].items() if "unsaved" in node.get("vitals", {})]
+    if sum(NOT_SAVED in line for line in table) < len(unsaved):
+        table += _layout.paragraphs([f"{NOT_SAVED}: {_text.one_line(', '.join(unsaved))}"], width)
     omitted = len(rows) - len(shown)
     are_ok = ", all ok" if all(row[2] == "ok" for row in rows if row not in shown) and len(shown) < MAX_NODES else ""
     return table + [f"{_text.pluralize(omitted, 'node')} not listed{are_ok}"] * bool(omitted)
@@ -68,8 +73,10 @@ def _row(
         return (_text.one_line(name), role, state, *"-----")
     jobs, disk = vitals["jobs"], vitals["disk_percent"]
     job_kind = next(iter(jobs)) if len(jobs) == 1 and "other" not in jobs else "running"
-    details = [*vitals.get("loops", ()), *["NOT SAVED"] * ("unsaved" in vitals)]
-    note = f" ({_text.one_line('; '.join(details))[:60]})" if details else ""
+    details = [_text.one_line("; ".join(vitals["loops"]))[:60]] if "loops" in vitals else []
+    if "unsaved" in vitals:
+        details.append(NOT_SAVED)
+    note = f" ({'; '.join(details)})" if details else ""
     return (
         _text.one_line(name),
         role,

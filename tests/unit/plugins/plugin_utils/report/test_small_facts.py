@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reports state nothing false about empty machines, stopped Macs and values from a vault."""
 
+import pytest
 from ansible.module_utils.secrets import register_secret
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _node_table, _plan_text, _report, _verdict
 from ansible_collections.ringrift.p2p.tests.support import healthy
@@ -23,6 +24,24 @@ def role_of_stopped_mac(findings):
 def test_a_stopped_mac_is_no_worker():
     assert role_of_stopped_mac([]) == "-"
     assert role_of_stopped_mac([{**any_finding("LEADER_DOWN.exited"), "dead_leader": MAC}]) == "leader"
+
+
+@pytest.mark.parametrize(("loops", "width"), [(1, None), (1, 80), (1, 60), (3, None)])
+def test_the_table_never_hides_an_unsaved_network(loops, width):
+    report = _report.build(cases.diagnosis(8, [], []), None, {}, cases.RUN)
+    name = cases.names(8)[0]
+    report["after"]["nodes"][name]["vitals"] = {
+        "running": True,
+        "uptime": 86400,
+        "jobs": {"training": loops},
+        "disk_percent": 31,
+        "revision": "4b61345",
+        "loops": ["iteration 41, evaluation"] * loops,
+        "unsaved": ["/data/lane"],
+    }
+    lines = _node_table.lines(report["after"], _verdict.coverage_of(report), width)
+    (line,) = [line for line in lines if "NOT SAVED" in line]
+    assert name in line
 
 
 def test_a_repository_from_the_vault_is_described():
