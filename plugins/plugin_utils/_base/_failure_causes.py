@@ -137,8 +137,7 @@ KNOWN_CAUSES = (
         "sudo on the node does not respond",
         "sudo looks up the node's host name, so a silent DNS server makes it hang. Log in and run `getent hosts "
         "$(hostname)`; if that hangs, add the host name to /etc/hosts, and fix DNS. Otherwise, run `sudo true` to see "
-        "what it waits for. If `sudo --version` shows sudo-rs, upgrade ansible-core, "
-        "or set `ansible_become_exe: sudo.ws` to use the original sudo.",
+        "what it waits for.",
     ),
     _cause(r"sudo: (command )?not found", "there is no sudo on the node", "Set `ssh_user: root`, or install sudo."),
     _cause(

@@ -393,7 +393,7 @@ def find_misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dic
 
 
 def inconsistent_settings(run_options: t.Iterable[str], variables: t.Mapping[str, RawVariables]) -> list[str]:
-    """Return a message for each option of a run that differs between hosts, as if one host's file sets it."""
+    """Return a message for each option of a run that differs between hosts, as when one host's file sets it."""
     messages = []
     for name in (name for name in run_options if name not in ("p2p_maintenance", "p2p_leader")):
         hosts_by_value: dict[str, list[str]] = {}

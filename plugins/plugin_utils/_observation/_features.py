@@ -25,11 +25,10 @@ class Features(t.NamedTuple):
     reports_its_work: bool
     # A worker stops waiting for a training after five minutes.
     abandons_long_trainings: bool
-    kills_jobs_at_start: bool
     overwrites_models: bool
 
 
-TODAY = Features(True, True, True, True, True, True, False, False, False)
+TODAY = Features(True, True, True, True, True, True, False, False)
 EARLIER = Features(*(not value for value in TODAY))
 
 
