@@ -9,10 +9,18 @@ import hashlib
 import socket
 import typing as t
 
+from .._generation.managed_files import SETTINGS
 from .._node import address, command, procfs, secrets
 from .._node.files import user_name
 from .._node.records import empty_record
-from .._ringrift.launch import GENERATION_VARIABLE, NODE_ID_VARIABLE, TOKEN_VARIABLE, VARIABLE_PREFIXES
+from .._ringrift.launch import (
+    GENERATION_VARIABLE,
+    NODE_ID_VARIABLE,
+    TOKEN_FILE,
+    TOKEN_FILE_VARIABLE,
+    TOKEN_VARIABLE,
+    VARIABLE_PREFIXES,
+)
 from .._ringrift.layout import LOCAL_DOTENV, SCRIPT
 from .._service import service_status
 from .._starts import invocation, processes, tokens
@@ -111,8 +119,8 @@ def read_token(node: ObservedNode) -> str | None:
     variables = environment(node)
     folder = (node.main["cwd"] if node.main else None) or node.folder
     configured = tokens.configured(node.files, options(node).get("auth_token"), variables, folder)
-    if not configured and not node.main and node.parameters.get("token_file"):
-        configured = tokens.from_file(node.files, str(node.parameters["token_file"]))
+    if not configured and not node.main and (stored := _stored_token_file(node)):
+        configured = tokens.from_file(node.files, stored)
     legacy = tokens.from_legacy_file(node.files, variables)
     for secret in filter(None, (configured, legacy)):
         node.register_secrets({TOKEN_VARIABLE: secret})
@@ -120,6 +128,14 @@ def read_token(node: ObservedNode) -> str | None:
     dotenv = node.files.text(f"{folder}/{LOCAL_DOTENV}") if folder else None
     node.register_secrets(as_environment(parse_environment_file(dotenv or "")))
     return configured or (legacy if legacy and _reads_legacy_file(node) else None)
+
+
+def _stored_token_file(node: ObservedNode) -> str | None:
+    """Return `token_file`. RingRift's own file may be a leftover, so the one that a run has set counts in its place."""
+    path: str | None = node.parameters.get("token_file")
+    if path != TOKEN_FILE:
+        return path
+    return as_environment(parse_environment_file(node.files.text(SETTINGS) or "")).get(TOKEN_FILE_VARIABLE)
 
 
 def _reads_legacy_file(node: ObservedNode) -> bool:

@@ -16,6 +16,7 @@ import time
 import typing as t
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import original_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files as _node_files
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import secrets
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
@@ -26,6 +27,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
     software,
     startup_probes,
 )
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch, layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import service_status
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import node_name as _identity
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, systemctl, watchdog_detection
@@ -599,6 +601,33 @@ def test_the_default_token_file_of_a_stopped_node_only_counts_if_its_code_reads_
     seen = observed({"node_id": "a", "path": "/root/ai-service", "probes": ["token"]}, planted(tmp_path, tree))
     expected = process.fingerprint("a token of the cluster") if is_read else None
     assert seen["token"] == {"configured": is_read, "fingerprint": expected}
+
+
+STOPPED = {"node_id": "a", "path": "/root/ai-service", "probes": ["token"], "token_file": launch.TOKEN_FILE}
+
+
+@pytest.mark.parametrize("is_today", [True, False])
+def test_ringrifts_token_file_only_counts_for_a_stopped_node_whose_code_reads_it(tmp_path, is_today) -> None:
+    scripts = [layout.SCRIPT, layout.ACCESS_POLICY] if is_today else [layout.SCRIPT]
+    tree = {launch.TOKEN_FILE: "a token\n", **{f"/root/ai-service/{name}": "pass\n" for name in scripts}}
+    assert observed(STOPPED, planted(tmp_path, tree))["token"]["configured"] is is_today
+
+
+@pytest.mark.parametrize("hook", ["/etc/ringrift/on-start", "true"], ids=["with its hook", "without it"])
+@pytest.mark.parametrize("path", secrets.TOKEN_FILES)
+def test_a_stopped_container_has_the_token_that_a_run_has_given_it(tmp_path, path, hook) -> None:
+    tree = {
+        path: "a token\n",
+        f"/root/ai-service/{layout.SCRIPT}": "pass\n",
+        "/root/onstart.sh": f"#!/bin/sh\n{hook}\n",
+        "/etc/ringrift/on-start": "#!/bin/sh\npython3 -I /etc/ringrift/keeper /etc/ringrift/start root\n",
+        "/etc/ringrift/start": "#!/bin/sh\nexec /etc/ringrift/command --node-id a\n",
+        "/etc/ringrift/command": original_command.render_script(
+            original_command.OriginalCommand(["python3"], layout.SCRIPT, [], {}, "/root/ai-service"), {}
+        ),
+        "/etc/ringrift/p2p.conf": f"{launch.TOKEN_FILE_VARIABLE}={path}\n",
+    }
+    assert observed(STOPPED, planted(tmp_path, tree))["token"]["fingerprint"] == process.fingerprint("a token")
 
 
 def test_a_pause_of_the_runs_is_told_also_one_that_can_not_be_read(tmp_path: pathlib.Path) -> None:
