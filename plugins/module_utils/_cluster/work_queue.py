@@ -133,9 +133,8 @@ def _list_in(response: http.HttpResponse, path: str, key: str) -> tuple[list[Jso
     code, body, error = response
     found = (body or {}).get(key)
     if error or not isinstance(found, list):
-        return None, f"{path} of {error}" if error and (
-            code == api.UNAUTHORIZED or not 400 <= (code or 0) < 500
-        ) else None
+        is_missing = 400 <= (code or 0) < 500 and code != api.UNAUTHORIZED
+        return None, f"{path} of {error}" if error and not is_missing else None
     return [item for item in found if isinstance(item, dict)], None
 
 

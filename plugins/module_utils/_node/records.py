@@ -18,7 +18,7 @@ def empty_record(record_type: t.Callable[..., _Record]) -> _Record:
     no empty value, so the caller must set it.
     """
     typed_dict: t.Any = record_type
-    # The type hints are read as text, because Python 3.8 can't evaluate `str | None`.
+    # The type hints are read as text, because some of them name types that only exist for type checks.
     hints = {key: hint.__forward_arg__ for key, hint in typed_dict.__annotations__.items()}
     return t.cast(
         _Record, {key: _empty_value(hint, vars(sys.modules[typed_dict.__module__])) for key, hint in hints.items()}

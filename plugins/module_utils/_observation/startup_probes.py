@@ -16,7 +16,7 @@ from .._release import installed as releases
 from .._release.layout import BASE_PYTHON, ENVIRONMENT
 from .._ringrift.launch import COORDINATOR_VARIABLE
 from .._ringrift.layout import USUAL_LOGS
-from .._service import job_processes, keeper, on_start, survival
+from .._service import keeper, on_start, survival
 from .._service import service_status as services
 from .._starts import discovery, invocation, processes, systemctl, unit_commands
 from .._starts.command_actions import parse_start_command
@@ -263,9 +263,6 @@ def _add_keeper(node: ObservedNode, state: Service, keeper_state: survival.Keepe
     state["keeper"] = keeper_state
     state["under_keeper"] = survival.runs_all(state["pid"], keepers)
     state["keeps_jobs"] = state["under_keeper"] and survival.can_stay(keeper_state, {})
-    if state["keeps_jobs"]:
-        orphans = [job for job in job_processes.running((), node.procfs) if job.adopted_by_init]
-        state["orphaned_jobs"] = job_processes.count_jobs(orphans)
 
 
 def _systemd_service(node: ObservedNode, unresponsive: bool) -> Service:

@@ -61,8 +61,6 @@ class Service(t.TypedDict):
     under_keeper: bool
     # The keeper holds the jobs during a restart by a run.
     keeps_jobs: bool
-    # With `keeps_jobs`, this counts the jobs that PID 1 has adopted. No keeper can protect them.
-    orphaned_jobs: dict[str, int]
     # None if the main process is not a keeper.
     keeper: KeeperState | None
     # The operator's `ExecStartPre=` commands that may stay. None if all may.
