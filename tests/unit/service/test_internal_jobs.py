@@ -13,9 +13,14 @@ import tempfile
 import time
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import network
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import internal_jobs, work_log
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.internal_jobs import OwnWork
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import tokens
+from ansible_collections.ringrift.p2p.tests.support import web
 from ansible_collections.ringrift.p2p.tests.support.recorded_node import RecordedNode, in_turn, part
 
 TRAINING = "[WorkerPull] Claimed work w1: training (source: leader)"
@@ -286,3 +291,31 @@ def test_a_journal_that_cannot_be_read_hides_no_work(orchestrator, monkeypatch, 
 
     monkeypatch.setattr(work_log, "read", time_out)
     assert [job.kind for job in orchestrator.jobs(round_end) or ()] == kinds
+
+
+@pytest.mark.parametrize(("token", "is_reported"), [("right", False), ("wrong", True), (None, True)])
+def test_a_check_reports_that_the_loops_have_rejected_its_token(orchestrator, monkeypatch, token, is_reported):
+    def respond(request):
+        return 200 if request.headers["Authorization"] == "Bearer right" else 401, {}
+
+    monkeypatch.setattr(tokens, "for_request", lambda *_: token)
+    orchestrator.logs(TRAINING, TRAINS, TRAINED)
+    with web.serving(respond) as server:
+        node = ObservedNode({"node_id": "a", "port": server.server_port})
+        node.main = {"pid": orchestrator.process.pid}
+        network.jobs(node)
+    assert ("401" in node.errors.get("jobs", "")) is is_reported
+
+
+def test_the_gate_reports_once_that_the_loops_have_rejected_it(monkeypatch):
+    def get_json(address, path, timeout):
+        return (401, {}, "status 401") if path == api.LOOPS else (200, {"node_id": "a"}, None)
+
+    def read_twice(_orchestrator, _jobs, read_loops):
+        assert [read_loops(), read_loops()] == [None, None]
+        return OwnWork([])
+
+    monkeypatch.setattr(tokens, "for_request", lambda *_: None)
+    node = RecordedNode()
+    node.responses.update({"Web.get_json": get_json, "Processes.internal_jobs": read_twice})
+    assert sum(f"could not read {api.LOOPS} of status 401" in line for line in node.turn()["done"]) == 1

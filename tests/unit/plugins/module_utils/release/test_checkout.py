@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import sys
 import time
 
@@ -15,6 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store imp
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import TRAINING_LOOP
 from ansible_collections.ringrift.p2p.tests.support.git_checkouts import SCRIPT, SOURCE, commit, git
 
 
@@ -405,3 +407,21 @@ def test_a_shallow_clone_goes_to_an_earlier_commit_and_forward_again(place, tmp_
     fetch(node, newest)
     service(node).switch(newest, "main")
     assert git(node, "rev-parse", "HEAD") == newest
+
+
+def test_a_checkout_does_not_move_while_a_training_service_runs_its_code(place, tmp_path):
+    remote, node = place
+    first, main = git(node, "rev-parse", "HEAD"), git(remote, "rev-parse", "main")
+    store, entries = Store(str(tmp_path / "state")), [{"path": str(node), "revision": main, "branch": "main"}]
+    fetch(node, main)
+    (node / "ai-service" / TRAINING_LOOP).write_text("print(flush=True)\ninput()\n")
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen([sys.executable, TRAINING_LOOP], cwd=node / "ai-service", **pipes) as loop:
+        loop.stdout.readline()
+        with pytest.raises(GenerationError, match=f"a training service with PID {loop.pid} runs the code"):
+            store.present(entries)
+        assert git(node, "rev-parse", "HEAD") == first
+        assert (node / SCRIPT).read_text() == SOURCE
+        loop.communicate(b"\n")
+    store.present(entries)
+    assert git(node, "rev-parse", "HEAD") == main

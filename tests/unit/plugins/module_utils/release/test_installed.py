@@ -320,3 +320,12 @@ def test_an_engine_is_found_however_it_was_installed(tmp_path, file, expected):
     venv.create(tmp_path / "venv", symlinks=True)
     python, folder = str(tmp_path / "venv/bin/python"), str(tmp_path / "lib")
     assert installed.engine_versions(_node_files.Files("/"), str(tmp_path), python, folder).get("swim-p2p") == expected
+
+
+def test_the_remains_of_a_removed_package_count_for_nothing_and_hide_no_other(tmp_path):
+    tree(tmp_path, {"lib/swim_p2p-1.2.6.dist-info/METADATA": "Name: swim-p2p\nVersion: 1.2.6\n"})
+    (tmp_path / "lib/pysyncobj-0.3.9.dist-info").mkdir()
+    venv.create(tmp_path / "venv", symlinks=True)
+    python, folder = str(tmp_path / "venv/bin/python"), str(tmp_path / "lib")
+    packages = installed.engine_versions(_node_files.Files("/"), str(tmp_path), python, folder)
+    assert (packages.get("pysyncobj"), packages.get("swim-p2p")) == (None, "1.2.6")

@@ -308,3 +308,8 @@ def test_the_update_passes_after_the_printed_command_although_the_file_contradic
     subprocess.run(["sh", "-c", command_in(caught.value)], check=True, env=environment)
     update(python, before, after, **paths)
     assert (site / "raised_one-2.0.dist-info").is_dir()
+
+
+def test_the_remains_of_a_removed_package_do_not_meet_its_requirement(tmp_path):
+    with pytest.raises(ReleaseError, match=r"not met: broken is missing \(requirements.txt:1: broken\)\. "):
+        checked(tmp_path, "broken\naiohttp\n", INSTALLED)
