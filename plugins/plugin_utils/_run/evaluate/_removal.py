@@ -17,7 +17,7 @@ from . import _evaluation
 def without_second_leaders(run_plan: RunPlan, request: Request) -> RunPlan:
     """Advise the edits of nodes that a rollback skips as second leaders. A removal is refused until they are made."""
     edits = run_plan.get("second_leaders")
-    if not edits:
+    if not edits or run_plan.get("refusals"):
         return run_plan
     advice = " ".join(filter(None, edits.values()))
     advice = advice and f"{advice} After an edit of a unit, run `systemctl daemon-reload` there. Then run this again"

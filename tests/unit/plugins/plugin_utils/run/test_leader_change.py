@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome, OutcomeStatus
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery, _removal, _waves
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _hosts_file_sharing, _revert_node, _soak
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, uncertain_cluster
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import (
@@ -305,6 +306,13 @@ def test_a_rollback_skips_a_returned_former_leader():
     judgement = led_by(NEW).judge(NEW, previews={OLD: preview(OLD, True, agreed=False)})
     assert judgement["touched"] == []
     assert "makes a second leader" in judgement["refused"][OLD][0]
+
+
+def test_a_removal_that_is_refused_anyway_keeps_its_reason_beside_a_second_leader():
+    previews = {**FAILOVER_FROM_MAC, OLD: preview(OLD, True, agreed=False)}
+    judgement = led_by(NEW).judge(NEW, previews=previews, hosts_backup=hosts(MAC))
+    assert list(judgement["second_leaders"]) == [OLD]
+    assert_refused(_removal.without_second_leaders(judgement, Request("uninstall")), "does not respond")
 
 
 @pytest.mark.parametrize("generation", [None, "older"])
