@@ -190,6 +190,15 @@ def test_a_change_of_leader_is_undone_if_the_mac_cannot_take_its_role(mac):
     assert mac.health()["role"] == "leader"
 
 
+def test_a_mac_with_its_token_in_the_local_variables_steps_down(mac):
+    mac.write_agent(RINGRIFT_CLUSTER_AUTH_TOKEN_FILE="")
+    mac.write(mac.folder / ".env.local", f"RINGRIFT_CLUSTER_AUTH_TOKEN={TOKEN}\n")
+    mac.log_in()
+    result = _mac_restart.run_detached({**order(mac, "hetzner-1", hands_over="hetzner-1"), "timeout": 10})
+    assert not result.get("failed"), result["msg"]
+    assert mac.health()["role"] == "follower"
+
+
 def test_a_newer_hosts_file_with_another_leader_is_not_overwritten(mac):
     before = mac.log_in()
     mac.hosts_file.touch()

@@ -15,6 +15,7 @@ import typing as t
 from xml.parsers.expat import ExpatError
 
 from ....module_utils._node import command
+from ....module_utils._node.files import Files
 from ....module_utils._ringrift.launch import (
     NODE_ID_VARIABLE,
     TOKEN_FILE_VARIABLE,
@@ -23,7 +24,7 @@ from ....module_utils._ringrift.launch import (
     WORK_SWITCHES,
 )
 from ....module_utils._ringrift.layout import LOCAL_DOTENV
-from ....module_utils._starts import invocation
+from ....module_utils._starts import invocation, tokens
 from ....module_utils._starts.environment_files import as_environment, is_true, parse_dotenv
 from ..._base import _launchd, _regular_file
 
@@ -59,6 +60,12 @@ class Agent(t.NamedTuple):
     def inline_token(self) -> str | None:
         """The token that the agent itself contains. It overrides the token's file."""
         return invocation.parse_options(self.words)["auth_token"] or self.environment.get(TOKEN_VARIABLE) or None
+
+    @property
+    def token(self) -> str | None:
+        """The token that its orchestrator starts with, from any of RingRift's sources."""
+        argument = invocation.parse_options(self.words)["auth_token"]
+        return tokens.configured(Files("/"), argument, self.environment, self.service_folder)
 
     @property
     def token_file(self) -> str | None:

@@ -49,13 +49,17 @@ def agent_edit(agent: Agent, variables: t.Mapping[str, str]) -> Edit | None:
         return None
     plist = load_plist(agent.content)
     plist.setdefault("EnvironmentVariables", {}).update(variables)
-    kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
     names = {
         "set": list(filter(variables.get, variables)),
         "cleared": [name for name in variables if not variables[name]],
     }
     changes = " and ".join(f"{verb} {_text.join_names(changed)}" for verb, changed in names.items() if changed)
-    description = f"{changes} in {os.path.basename(agent.service.path)}"
+    return plist_edit(agent, plist, f"{changes} in {os.path.basename(agent.service.path)}")
+
+
+def plist_edit(agent: Agent, plist: t.Mapping[str, t.Any], description: str) -> Edit:
+    """Return the edit that replaces the agent's file, in its present format."""
+    kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
     return Edit(os.path.realpath(agent.service.path), plistlib.dumps(plist, fmt=kind, sort_keys=False), description)
 
 

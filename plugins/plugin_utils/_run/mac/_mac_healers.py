@@ -4,14 +4,12 @@
 """Switch off the remote healers in the agent of the Mac that is the controller, and undo that. Nothing restarts."""
 
 import contextlib
-import os
-import plistlib
 
 from ....module_utils._ringrift.launch import HEALER_SWITCHES
 from ..._report._run_types import RunPlan
 from .._state import RunState
 from . import _local_agents, _local_mac
-from ._mac_files import Edit
+from ._mac_files import Edit, plist_edit
 
 # This variable lists the switches that a set-up has added. Those that the operator has set are left alone.
 ADDED_VARIABLE = "ORCHESTRATOR_ADDED_SWITCHES"
@@ -43,7 +41,5 @@ def _edit(name: str, agent: _local_agents.Agent, switches_off: bool) -> Edit | N
     else:
         for variable in (*added, ADDED_VARIABLE):
             variables.pop(variable, None)
-    kind = plistlib.FMT_BINARY if agent.content.startswith(b"bplist") else plistlib.FMT_XML
     state = "off" if switches_off else "back on"
-    description = f"{name}: its agent has the remote healers {state}, from its next restart"
-    return Edit(os.path.realpath(agent.service.path), plistlib.dumps(plist, fmt=kind, sort_keys=False), description)
+    return plist_edit(agent, plist, f"{name}: its agent has the remote healers {state}, from its next restart")

@@ -7,9 +7,7 @@ import typing as t
 
 from ....module_utils._cluster import api, http
 from ....module_utils._node.address import join_host_port
-from ....module_utils._node.files import Files
 from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE
-from ....module_utils._starts import invocation, tokens
 from ..._base import _resolver
 from ..._base._host import Host
 from ..._report._run_types import RunPlan
@@ -37,9 +35,8 @@ def with_needs(mac: LocalMac, host: Host, commit: str, revision: str, run_plan: 
 
 def _for_upgrade(agent: Agent, host: Host) -> t.Iterator[str]:
     """Yield what the Mac lacks to start today's RingRift, or to work with the nodes that get it first."""
-    argument = invocation.parse_options(agent.words)["auth_token"]
     advice = f"Name a file with the cluster's token in {TOKEN_FILE_VARIABLE} in {agent.service.path}"
-    if not tokens.configured(Files("/"), argument, agent.environment, agent.service_folder):
+    if not agent.token:
         yield f"its agent has no token, and the new code requires one. {advice}, and restart it"
     elif api.rejects(_local_mac.address_of(agent, host["port"]), _local_mac.REQUEST_TIMEOUT) is False:
         yield "its orchestrator does not use the token of its agent yet. Restart it"

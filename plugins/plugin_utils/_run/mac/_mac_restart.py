@@ -16,7 +16,7 @@ import sys
 import time
 import typing as t
 
-from ....module_utils._cluster import api, http
+from ....module_utils._cluster import api
 from ....module_utils._cluster.view import Json
 from ....module_utils._node import files
 from ....module_utils._service.busy import BusyPolicy
@@ -211,10 +211,8 @@ class _Restart:
             time.sleep(POLL_SECONDS)
 
     def _clear_forced_leader(self) -> str | None:
-        agent = self.agent
-        token = agent.inline_token or http.read_token(agent.token_file)
-        address = _local_mac.address_of(agent, self.plan["port"])
-        return api.reset_election(address, _local_mac.REQUEST_TIMEOUT, token)[2]
+        address = _local_mac.address_of(self.agent, self.plan["port"])
+        return api.reset_election(address, _local_mac.REQUEST_TIMEOUT, self.agent.token)[2]
 
     # --- failures ---
 
