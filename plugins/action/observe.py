@@ -103,11 +103,13 @@ class ActionModule(node_info.ActionModule):
         call = _modules.orchestrator_checkout(arguments)
         found: t.Mapping[str, t.Any] = module_caller(self, task_vars)(call.module, call.arguments, True)
         error = f"it lacks packages: {found['unmet']}" if "unmet" in found else found.get("msg")
+        install = _text.one_line(str(found.get("install", "")))
         return {
             "revision": offered["revision"],
             "has_access_policy": bool(found["has_access_policy"]) if "has_access_policy" in found else None,
-            "error": _text.one_line(str(error)) if found.get("failed") else "",
-            "install": _text.one_line(str(found.get("install", ""))),
+            "error": _text.one_line(str(error)) if found.get("failed") or found.get("unreachable") else "",
+            # The operator passes it to `ansible`, which decodes escapes and renders braces on the controller.
+            "install": "" if "{" in install or "\\" in install else install,
         }
 
     def _preview_rollback(self, state: RunState, task_vars: Variables) -> ActionResult:

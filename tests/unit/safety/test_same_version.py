@@ -6,12 +6,17 @@
 import plistlib
 
 import pytest
+from ansible.errors import AnsibleConnectionFailure
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner, software
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import MissingPackages, ReleaseError
-from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import RAFT_VARIABLE, WORK_SWITCHES
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import (
+    RAFT_VARIABLE,
+    TOKEN_FILE,
+    WORK_SWITCHES,
+)
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller, machine
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.operating import at_work
@@ -127,6 +132,18 @@ def test_a_worker_that_is_behind_gets_the_leaders_commit_and_no_newer_one(operat
     assert versions(operator) == {f"main@{commit[:9]}"}
 
 
+@pytest.mark.parametrize("by_id", [True, False], ids=["undo", "plain rollback"])
+def test_the_rollback_of_a_late_worker_leaves_the_leader_with_the_other_nodes(operator, by_id):
+    late, commit = operator.workers[0], operator.push()
+    with refusing(operator, {late: ReleaseError("it has local changes")}):
+        play(operator, "update.yml")
+    run = play(operator, f"update.yml -l {late}")
+    undo = operator.type(run.undo) if by_id else play(operator, "rollback.yml")
+    assert late not in operator.on(commit)
+    assert (operator.cluster.mac.commit == commit) == bool(operator.on(commit)), operator.transcript()
+    assert status(undo) == "done"
+
+
 def test_a_busy_worker_does_not_hold_the_leader_back(operator):
     operator.start_training(operator.workers[1])
     commit = operator.push()
@@ -163,6 +180,22 @@ def test_a_managed_leader_that_cannot_follow_refuses_the_update():
         assert "it has local changes" in " ".join(run.report["run"]["refusal"])
 
 
+def test_a_leader_whose_check_loses_its_connection_refuses_the_update(monkeypatch):
+    run_module = controller.Run._module
+
+    def disconnect(run, task, arguments):
+        if task.node == "hetzner-0" and task.action.endswith("orchestrator_checkout"):
+            raise AnsibleConnectionFailure("Connection reset by peer")
+        return run_module(run, task, arguments)
+
+    with at_work(leader="hetzner-0") as operator:
+        operator.push()
+        monkeypatch.setattr(controller.Run, "_module", disconnect)
+        run = play(operator, "update.yml")
+    assert (status(run), run.report["changes"]) == ("refused", {})
+    assert "Connection reset by peer" in " ".join(run.report["run"]["refusal"])
+
+
 def test_the_earlier_version_is_updated_without_its_leader():
     with at_work(earlier=True) as operator:
         Mac(operator.cluster).has_edits = True
@@ -193,6 +226,15 @@ def test_a_worker_that_lacks_packages_is_skipped_with_its_command(operator):
         run = play(operator, "update.yml")
     assert operator.cluster.mac.commit == commit
     assert run.report["next"]["command"] == f"ansible {worker} -b -m shell -a 'pip install aiohttp'"
+
+
+@pytest.mark.parametrize("text", ["{{{ 6 * 7 }}", r"chdir=\x7b\x7b6*7\x7d\x7d"])
+def test_a_nodes_command_that_ansible_would_render_is_not_offered(operator, text):
+    operator.push()
+    with refusing(operator, {operator.workers[0]: lacking(f"pip install {text}")}):
+        run = play(operator, "update.yml")
+    assert "pip install" not in run.report["next"]["command"]
+    assert "aiohttp is 3.1" in run.report["run"]["progress"]["remaining"][operator.workers[0]]["detail"]
 
 
 def test_the_undo_of_an_update_keeps_its_repairs_and_can_be_repeated(operator):
@@ -261,6 +303,20 @@ def test_the_update_to_todays_version_names_all_that_is_missing_at_once():
     for name in (worker, MAC):
         own = " ".join(reason for reason in reasons if name in reason.partition(": ")[0])
         assert all(word in own for word in ("token", "Tailscale", "aiohttp", "--host 0.0.0.0")), own
+
+
+def test_a_token_file_that_the_running_code_ignores_does_not_prepare_a_cluster():
+    """The first updated node would read the file, and reject all others."""
+    with at_work(earlier=True) as operator:
+        Mac(operator.cluster)
+        for name in operator.nodes:
+            path = operator.cluster.folder / f"{name}{TOKEN_FILE}"
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text("a-token-in-the-default-file\n")
+        operator.push(simulated.TODAYS_COMMIT)
+        run = play(operator, "update.yml")
+    assert (status(run), run.report["changes"]) == ("refused", {})
+    assert f"ignores {TOKEN_FILE}" in " ".join(run.report["run"]["refusal"])
 
 
 def test_a_prepared_cluster_rolls_to_todays_version_and_back():

@@ -12,7 +12,7 @@ import typing as t
 
 from ....module_utils._node.address import is_tailscale, kind
 from ....module_utils._observation.schema import Observation, TrainingService
-from ....module_utils._ringrift.launch import PRIVATE_HOSTS, PUBLIC_BIND_VARIABLE
+from ....module_utils._ringrift.launch import PRIVATE_HOSTS, PUBLIC_BIND_VARIABLE, TOKEN_FILE
 from ....module_utils._starts import invocation
 from ....module_utils._starts.environment_files import is_true
 from ..._base import _providers, _text
@@ -120,7 +120,11 @@ def _upgrade_needs(node: DesiredNode) -> t.Iterator[str]:
     """Yield what a node lacks to start today's RingRift."""
     observation = node.observation
     if not (observation["token"]["configured"] or _token_rollout.desired_token(node)):
-        yield "no token is set, and the new code requires one. Set orchestrator_cluster_token"
+        # A token in RingRift's default file is not enough: the first updated node would reject all others.
+        yield (
+            f"its orchestrator uses no token, and the new code requires one. The current code ignores {TOKEN_FILE}, "
+            "so set orchestrator_cluster_token"
+        )
     if _tailscale.is_missing(observation) or observation["overlay"]["state"] in _tailscale.STATES:
         join = _findings.on_nodes(_tailscale.join_command(observation), ["<node>"])
         yield f"Tailscale is not connected, and the new code listens only there. Run `{join}`"
@@ -189,9 +193,7 @@ def packages_step(run_plan: RunPlan) -> RequiredStep | None:
 
 def _on_each_node(lines: t.Mapping[str, str]) -> Command:
     """Return the command that runs each node's own command line. These come from the nodes, so none sees another's."""
-    groups = _console.group_by_text(
-        (name, line.replace("{{", "{ {").replace("{%", "{ %")) for name, line in lines.items()
-    )
+    groups = _console.group_by_text(lines.items())
     cases = (f"{'|'.join(map(shlex.quote, names))}) sh -c {shlex.quote(line)};;" for names, line in groups)
     script = groups[0][1] if len(groups) == 1 else f"case {{{{inventory_hostname}}}} in {' '.join(cases)} esac"
     return Command(f"ansible {shlex.quote(','.join(lines))} -b -m shell -a {shlex.quote(script)}", "changes")

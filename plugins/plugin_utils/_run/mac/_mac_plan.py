@@ -82,22 +82,22 @@ def revision(survey: Survey, run_plan: RunPlan) -> str:
     return next(iter(survey.inputs.updates), DEFAULT_BRANCH)
 
 
-def restored_commits(run_plan: RunPlan) -> list[str]:
+def restored_commits(run_plan: RunPlan) -> dict[str, str]:
     """Return the commit of each node whose checkout a rollback moves."""
-    targets = filter(None, (work["back"] for work in run_plan["nodes"].values()))
-    return [target["revision"] for target in targets if "revision" in target]
+    targets = {name: work["back"] for name, work in run_plan["nodes"].items()}
+    return {name: target["revision"] for name, target in targets.items() if target and "revision" in target}
 
 
 def commit_of_nodes(survey: Survey, run_plan: RunPlan) -> str | None:
-    """Return the commit that the nodes get in this run, or else the one that most of them run."""
-    planned = run_plan.get("commits", {}).values() or restored_commits(run_plan)
-    commits = collections.Counter(filter(None, planned or _running_commits(survey)))
+    """Return the commit that the nodes get in an update, or else the one that most of them run afterwards."""
+    afterwards = {**_running_commits(survey), **restored_commits(run_plan)}
+    commits = collections.Counter(filter(None, run_plan.get("commits", {}).values() or afterwards.values()))
     return max(sorted(commits), key=commits.__getitem__, default=None)
 
 
-def _running_commits(survey: Survey) -> list[str | None]:
-    software = (node["orchestrator"] for node in survey.reached.values() if _facts.has_code(node))
-    return [item["running_revision"] or item["revision"] for item in software]
+def _running_commits(survey: Survey) -> dict[str, str | None]:
+    software = {name: node["orchestrator"] for name, node in survey.reached.items() if _facts.has_code(node)}
+    return {name: item["running_revision"] or item["revision"] for name, item in software.items()}
 
 
 def changes_workers(survey: Survey, run_plan: RunPlan) -> bool:
@@ -361,7 +361,7 @@ class _Decision:
             waiting = [*(self.earlier.busy if self.earlier else skipped_at_once(self.run_plan)), *waiting]
         if waiting:
             return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": None}
-        is_tried = self.commit in _running_commits(self.survey) or not self.earlier and self.run_plan["waves"]
+        is_tried = self.commit in _running_commits(self.survey).values() or not self.earlier and self.run_plan["waves"]
         if not is_tried:
             return {**obstacle("no node runs the commit yet"), "step": None}
         return found
