@@ -229,8 +229,8 @@ def script_on_node(script: str, effect: Effect) -> Command:
 
 
 def _quoted(command_line: str) -> str:
-    # Ansible would render braces.
-    return shlex.quote(command_line.replace("{{", "{ {").replace("{%", "{ %"))
+    # Ansible would render braces on the controller, also those that it has decoded from an escape sequence.
+    return shlex.quote(re.sub(r"\{(?=[{%#])|\\(?=[xuUN])", r"\g<0> ", command_line))
 
 
 def health_command(address: str | None) -> Command | None:

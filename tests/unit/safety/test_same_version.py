@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Today's leader only gives work to its own version text, and no task leaves a worker with another one."""
 
+import json
 import plistlib
 
 import pytest
@@ -344,3 +345,21 @@ def test_one_setting_switches_work_on_and_off_for_the_nodes_and_the_mac():
             assert {variables[name] for variables in environments for name in WORK_SWITCHES} == expected
             assert not play(operator, f"stabilize.yml -e orchestrator_autostart={value}").report["changes"]
         assert not list(operator.cluster.folder.glob("*/etc/ringrift/node.conf"))
+
+
+def test_a_branch_that_the_leader_reports_for_a_rollback_reaches_no_other_node_as_an_option(monkeypatch):
+    run_module, calls = controller.Run._module, []
+
+    def tamper(run, task, arguments):
+        calls.append(json.dumps(arguments, default=str))
+        result = run_module(run, task, arguments)
+        if task.node == "hetzner-0" and result.get("restores"):
+            result["restores"]["branch"] = "--orphan"
+        return result
+
+    with at_work(leader="hetzner-0") as operator:
+        operator.push()
+        undo = play(operator, "update.yml").undo
+        monkeypatch.setattr(controller.Run, "_module", tamper)
+        assert status(operator.type(undo)) == "done"
+    assert "--orphan" not in " ".join(calls)

@@ -108,7 +108,9 @@ def _common_branch(survey: Survey, chosen: ChosenWork) -> str | None:
     for name in survey.leaders & set(chosen.work.restart):
         restores = chosen.previews[name].get("restores")
         if restores and restores.get("revision"):
-            return restores.get("branch") or _version_text.DETACHED
+            # The leader reports this branch, and the other nodes pass it to git.
+            version = _version_text.parse(f"{restores.get('branch') or ''}@{restores['revision']}")
+            return version.branch if version else _version_text.DETACHED
     return survey.leaders_version.branch
 
 

@@ -90,8 +90,8 @@ def restored_commits(run_plan: RunPlan) -> dict[str, str]:
 
 def commit_of_nodes(survey: Survey, run_plan: RunPlan) -> str | None:
     """Return the commit that the nodes get in an update, or else the one that most of them run afterwards."""
-    afterwards = {**_running_commits(survey), **restored_commits(run_plan)}
-    commits = collections.Counter(filter(None, run_plan.get("commits", {}).values() or afterwards.values()))
+    afterwards = filter(_facts.is_commit, {**_running_commits(survey), **restored_commits(run_plan)}.values())
+    commits = collections.Counter(filter(None, run_plan.get("commits", {}).values() or afterwards))
     return max(sorted(commits), key=commits.__getitem__, default=None)
 
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 
 import pytest
@@ -61,3 +62,20 @@ def test_another_command_replaces_the_request_of_a_finding():
 )
 def test_the_report_of_an_earlier_release_has_a_request(run, expected):
     assert _request.of(run) == expected
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "{{ 6 * 7 }}",
+        "{{{ 6 * 7 }}",
+        "{% if 1 %}{% endif %}",
+        "{# #}",
+        r"a\' creates=\x7b\x7b6*7\x7d\x7d \'",
+        r"a\' creates=\U0000007b\u007b6*7}} \'",
+    ],
+)
+def test_a_nodes_text_in_a_command_is_no_template_for_ansible(text):
+    argument = shlex.split(str(_findings.script_on_node(f"echo {text}", "reads")))[-1]
+    values = " ".join(parse_kv(argument, check_raw=True).values())
+    assert not re.search(r"\{[{%#]", values)
