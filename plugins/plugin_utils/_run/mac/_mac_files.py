@@ -76,8 +76,8 @@ def hosts_edit(path: str, content: str, modified: float) -> Edit | None:
 
 
 def apply(edit: Edit, run_id: str) -> None:
-    """Back up the file, and replace it."""
-    if os.path.exists(edit.path):
+    """Replace the file. Its backup has the content from before the run's first edit."""
+    if os.path.exists(edit.path) and not os.path.exists(_backup(edit, run_id)):
         shutil.copy2(edit.path, _backup(edit, run_id))
     _write(edit.path, edit.content, edit.modified)
 
