@@ -114,6 +114,11 @@ options:
             description: Ignores the commands of users other than this one and root, except in the service's unit.
             type: str
             version_added: 1.5.0
+          is_first_start:
+            description: Uses O(files[].command_of.otherwise), whatever runs on the node.
+            type: bool
+            default: false
+            version_added: 3.0.0
           port:
             description: The orchestrator's port.
             type: int
@@ -426,6 +431,7 @@ FILE_OPTIONS = {
             "otherwise": {"type": "dict", "required": True},
             "overridden": {"type": "list", "elements": "str", "default": []},
             "user": {"type": "str"},
+            "is_first_start": {"type": "bool", "default": False},
         },
     },
     "on_start": {"type": "bool", "default": False},

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -50,9 +51,9 @@ def operator():
     """Link the hosts file of the controller's checkout, and keep the controller's token in the lab's folder."""
     link = Path(inventory.FOLDER, "distributed_hosts.yaml")
     HOSTS_FILE.parent.mkdir(exist_ok=True)
-    HOSTS_FILE.write_text(
-        inventory.hosts_file().replace("\np2p_voters:\n", f"\npreferred_leader: {LEADER}\np2p_voters:\n")
-    )
+    text = inventory.hosts_file().replace("\np2p_voters:\n", f"\npreferred_leader: {LEADER}\np2p_voters:\n")
+    # As in the manual's example, no entry says which work a GPU does.
+    HOSTS_FILE.write_text(re.sub(r"(?m)^    (role: gpu_|training_enabled:|selfplay_enabled:).*\n", "", text))
     link.unlink()
     link.symlink_to(HOSTS_FILE)
     TOKEN.parent.mkdir(exist_ok=True)
@@ -125,6 +126,7 @@ def test_after_next_the_model_of_a_queued_training_reaches_the_leader():
         settings.write("orchestrator_autostart: true\n")
     run = typed.run("ansible-playbook playbooks/stabilize.yml")
     assert run.status == 0, run.said
+    assert "training" in json.loads(on(SLOW, "curl -s http://127.0.0.1:8770/status"))["self"]["capabilities"]
     item = {
         "work_type": "training",
         "config": {"board_type": "hex8", "num_players": 2, "epochs": 1, "target_node": SLOW},

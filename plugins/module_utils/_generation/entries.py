@@ -29,6 +29,8 @@ class _OptionalCommandKeys(t.TypedDict, total=False):
     overridden: t.Sequence[str]
     # Commands of users other than this one and root are ignored.
     user: str | None
+    # The node has never started, so a process that runs there is no model for its command.
+    is_first_start: bool
 
 
 class CommandRequest(_OptionalCommandKeys):

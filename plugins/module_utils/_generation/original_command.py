@@ -78,6 +78,8 @@ def desired_script(existing: str, request: CommandRequest, state_folder: str) ->
     """Return the desired text of the script. An existing managed script is kept, and corrected if necessary."""
     overridden = request.get("overridden") or ()
     if not is_managed(existing):
+        if request.get("is_first_start"):
+            return render_script(_as_start(request["otherwise"]), {})
         return create_script(
             request["service"], request["port"], request["otherwise"], overridden, state_folder, request.get("user")
         )
@@ -106,16 +108,18 @@ def create_script(
     """
     users = None if user is None else {"root", user}
     unit = _unit_properties(f"{service}.service")
-    arguments = [str(argument) for argument in otherwise["arguments"]]
-    default = OriginalCommand(
-        [str(otherwise["python"])], str(otherwise["script"]), arguments, {}, str(otherwise["directory"])
-    )
+    default = _as_start(otherwise)
     start = _running_start(service, port, unit, users) or _next_start(service, default, _FilesBeforePause(), users)
     if GENERATION_VARIABLE in start.environment:
         start = _without_managed_settings(start, overridden, ManagedVariables(state_folder))
     if not _interpreter_exists(start):
         start = start._replace(program=[str(otherwise["python"]), *start.program[1:]])
     return render_script(start, variables_of_unit(unit))
+
+
+def _as_start(given: OrchestratorCommand) -> OriginalCommand:
+    arguments = [str(argument) for argument in given["arguments"]]
+    return OriginalCommand([str(given["python"])], str(given["script"]), arguments, {}, str(given["directory"]))
 
 
 def _without_managed_settings(

@@ -17,8 +17,8 @@ Cause = t.Literal[
     "NO_WORK.trains_without_gpu", "NO_WORK.training_abandoned", "NO_WORK.training_pushed", "NO_WORK.model_missing",
     "NO_WORK.model_stranded", "NO_WORK.models_unknown", "NO_WORK.leader_unreachable",
     "NO_WORK.switched_off", "NO_WORK.mac_switch", "NO_WORK.other_version", "NO_WORK.other_branch",
-    "NO_WORK.version_without_git", "NO_WORK.role_overridden", "NO_WORK.role_narrowed", "WORK_STUCK.item_failed",
-    "WORK_STUCK.fails_on_node", "WORK_STUCK.board_fails", "WORK_STUCK.no_data",
+    "NO_WORK.version_without_git", "NO_WORK.role_overridden", "NO_WORK.role_narrowed", "NO_WORK.no_role",
+    "WORK_STUCK.item_failed", "WORK_STUCK.fails_on_node", "WORK_STUCK.board_fails", "WORK_STUCK.no_data",
     "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.full",
     "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
     "WORK_STUCK.no_history", "TRAINING_KILLED.as_selfplay", "TRAINING_KILLED.at_start", "RECURRING_ERROR.logged",
@@ -102,6 +102,12 @@ CAUSES: dict[Cause, Entry] = {
         "RingRift's own list of roles keeps the GPU from work that the hosts file gives it",
         _OVERRIDE,
         first=UPDATE_ALL,
+    ),
+    "NO_WORK.no_role": Entry(
+        "low",
+        "The GPU claims no training, because its entry has no role",
+        "Add `training_enabled: true` to its entry in the hosts file, and run `stabilize`. If it is only meant to play "
+        "games, add `training_enabled: false`.",
     ),
     "NO_WORK.idle_gpu": Entry(
         "high",

@@ -88,6 +88,11 @@ def should_work(host: Host) -> bool:
     return host["discrete_gpu"] and (bool(kept_from_training(host)) or not (is_disabled or is_coordinator))
 
 
+def lacks_role(host: Host) -> bool:
+    """Return whether a GPU node's entry does not say if it trains. Today's RingRift then gives it no training."""
+    return should_work(host) and not host["role"] and host["training_enabled"] is None
+
+
 def edits(hosts: t.Mapping[str, Host], gpu_role: GpuRole = DEFAULT_ROLE) -> Edits:
     """Return the corrections for GPU nodes that are kept from training by mistake.
 

@@ -27,7 +27,7 @@ from ...module_utils._ringrift.launch import (
 )
 from ...module_utils._ringrift.layout import SCRIPT
 from .._base._node_plan import NodePlan
-from .._observation import _work_switches
+from .._observation import _facts, _work_switches
 from . import _adoption, _original_startup, _saved_command
 from ._types import NodeSettings, OriginalStartupSummary
 
@@ -147,6 +147,8 @@ def command(
             "otherwise": default_command,
             "overridden": overridden,
             "user": _adoption.adopted_user(observation),
+            # The leader's auto-deployer may start its own command there at any moment.
+            "is_first_start": _facts.is_fresh(observation) and not observation["start_mechanisms"],
         },
         "owner": settings["user"],
     }

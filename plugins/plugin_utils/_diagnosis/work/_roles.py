@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report GPUs that RingRift's own list of roles keeps from the work that the hosts file gives them. Pure."""
+"""Report GPUs that RingRift keeps from work, by its own list of roles or for lack of a role. Pure."""
 
 import typing as t
 
@@ -13,7 +13,7 @@ from ..._findings._findings import Finding
 from ..._hosts_file import _gpu_roles
 from ..._plan import _leader_succession
 from .._view import ClusterView
-from ._workers import work_of
+from ._workers import can_do, work_of
 
 
 def find(view: ClusterView) -> t.Iterator[Finding]:
@@ -22,9 +22,13 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     for name, node in work.nodes.items():
         host, entry = view.cluster["hosts"][name], node["orchestrator"]["role_override"]
         capabilities = node["view"]["capabilities"] if node["view"] else None
-        if entry is None or capabilities is None or _leader_succession.runs_as_coordinator(node):
+        if capabilities is None or _leader_succession.runs_as_coordinator(node):
             continue
         if name == work.leader or not (_gpu_roles.should_work(host) and work.has_room(name)):
+            continue
+        if entry is None:
+            if _gpu_roles.lacks_role(host) and not can_do(node, "training"):
+                yield _findings.make("NO_WORK.no_role", name, ["its entry has neither role nor training_enabled"])
             continue
         is_useless = {"training", "selfplay"}.isdisjoint(capabilities)
         if is_useless or not _enabled_work(host) <= set(capabilities):

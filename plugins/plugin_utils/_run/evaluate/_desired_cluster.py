@@ -10,7 +10,7 @@ from ..._base import _providers
 from ..._diagnosis import _cluster_state
 from ..._diagnosis.work._workers import takes_work
 from ..._findings._findings import Finding
-from ..._hosts_file import _file_findings, _hosts_edit
+from ..._hosts_file import _file_findings, _gpu_roles, _hosts_edit
 from ..._node_files import _checkout_update
 from ..._node_files._desired_state import DesiredNode
 from ..._node_files._types import CodeUpdate, NodeSettings
@@ -51,7 +51,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     inputs, source = survey.inputs, survey.cluster["source"]
     plan = _cluster_plan(survey)
     successor = _successor(survey, plan)
-    for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_raft_voters(survey, plan)}:
+    for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_nodes_without_raft(survey, plan)}:
         plan["nodes"][name]["without_raft"] = True
 
     requested = survey.repairs.edits(plan["edits"]) if survey.may_edit_file else {}
@@ -140,6 +140,9 @@ def _cluster_plan(survey: Survey) -> ClusterPlan:
     for name, edit in survey.learned_addresses.items():
         if name in changeable:
             plan["edits"].setdefault(name, {}).update(edit)
+    for name in survey.changeable.keys() & changeable:
+        if _gpu_roles.lacks_role(survey.cluster["hosts"][name]) and _installation.is_new_machine(survey, name):
+            plan["edits"].setdefault(name, {})["training_enabled"] = True
     return plan
 
 
@@ -153,9 +156,9 @@ def _successor(survey: Survey, plan: ClusterPlan) -> str | None:
     return None if _leader_succession.has_taken_over(survey.observations[name]) else name
 
 
-def _new_raft_voters(survey: Survey, plan: ClusterPlan) -> list[str]:
-    """Return the voters that have just been installed. Without Raft from their first start, they need no repair."""
-    new = [name for name, node in survey.changeable.items() if name in survey.voters and _facts.is_fresh(node)]
+def _new_nodes_without_raft(survey: Survey, plan: ClusterPlan) -> list[str]:
+    """Return the nodes that have just been installed. Raft would elect another leader, and listen on all addresses."""
+    new = [name for name, node in survey.changeable.items() if _facts.is_fresh(node)]
     # Without a planned leader, Raft provides the only one.
     return new if plan["leader"] else []
 

@@ -34,10 +34,14 @@ def test_the_running_command_is_saved_once_and_never_shown(tmp_path):
             time.sleep(0.1)
         store = Store(str(tmp_path / "state"))
         result = store.present([{"path": str(place), "command_of": ASKED}], (), "one")
+        first = original_command.desired_script("", {**ASKED, "is_first_start": True}, str(tmp_path / "state"))
     finally:
         process.kill()
         process.wait()
     assert "planted" not in json.dumps(result) and place.stat().st_mode & 0o777 == 0o700
+    # On a new node, such a process comes from the leader's auto-deployer.
+    assert "planted" not in first
+    assert first.endswith(' --x "$@"\n')
     text = place.read_text()
     assert "export RINGRIFT_CLUSTER_AUTH_TOKEN='planted it'\"'\"'s'\n" in text and "--auth-token" not in text
     assert (

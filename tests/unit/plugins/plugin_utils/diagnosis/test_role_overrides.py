@@ -5,6 +5,7 @@
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import node_roles
+from ansible_collections.ringrift.p2p.tests.support import failover_cluster
 from ansible_collections.ringrift.p2p.tests.support.working_cluster import WORKER, WorkingCluster
 
 ROLES = """version: 1
@@ -68,3 +69,17 @@ def test_a_node_that_only_trains_may_be_idle_while_self_play_waits():
     cluster = overridden(["training"], entry=None)
     cluster.keep_queue_moving()
     assert cluster.watch(8) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "capabilities", "causes"),
+    [
+        ("", ["selfplay"], ["NO_WORK.no_role"]),
+        ("", ["selfplay", "training"], []),
+        ("training_enabled: false", ["selfplay"], []),
+        ("role: gpu_selfplay", ["selfplay"], []),
+    ],
+)
+def test_a_gpu_that_does_not_train_for_lack_of_a_role_is_reported(monkeypatch, line, capabilities, causes):
+    monkeypatch.setattr(failover_cluster, "HOSTS", failover_cluster.HOSTS.replace("role: gpu_selfplay", line))
+    assert overridden(capabilities, entry=None).check() == causes

@@ -68,6 +68,14 @@ def test_the_machines_get_the_controllers_code_and_the_cluster_a_token(rented):
     assert not (plan["waves"] or plan["lease"])
 
 
+@pytest.mark.parametrize("line", ["", "role: gpu_selfplay", "training_enabled: false"])
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_a_new_gpu_trains_unless_its_entry_says_otherwise(rented, line, is_installed):
+    text = hosts().replace("gpu: RTX 4090", f"gpu: RTX 4090\n    {line}")
+    plan = set_up(install(rented, *[GPU] if is_installed else []), text, WITH_TOKEN)
+    assert plan["edits"] == ({} if line else {GPU: {"training_enabled": True}})
+
+
 def test_the_first_advice_is_the_set_up(rented):
     plan = set_up(rented, task="diagnose", seen_lately=NODES)
     assert plan["required_step"]["request"] == {"task": "setup"}
@@ -145,13 +153,23 @@ def test_what_an_interrupted_set_up_has_left_is_no_former_cluster(rented):
     assert plan["waves"] == []
 
 
-def test_the_leader_starts_first_and_new_voters_start_without_raft(rented):
+def test_the_leader_starts_first_and_new_nodes_start_without_raft(rented):
     plan = set_up(install(rented, *NODES), controller=WITH_TOKEN, installed={})
     assert plan["waves"] == [[LINUX], sorted(NODES[1:])]
-    assert [name for name in NODES if plan["nodes"][name]["planned"]["without_raft"]] == NODES[:3]
+    assert [name for name in NODES if plan["nodes"][name]["planned"]["without_raft"]] == NODES
     assert all(launch.TOKEN_FILE in work["secrets"] for work in plan["nodes"].values())
     assert TOKEN not in repr(plan)
     assert "RAFT_ELECTS" not in {finding["code"] for finding in plan["before"]["findings"]}
+
+
+def test_only_a_node_that_has_never_started_ignores_the_command_of_a_running_process(rented):
+    def first_starts(plan):
+        entries = (entry for work in plan["nodes"].values() for entry in work["files"])
+        return [entry["command_of"]["is_first_start"] for entry in entries if "command_of" in entry]
+
+    assert first_starts(set_up(install(rented, *NODES), controller=WITH_TOKEN, installed={})) == [True] * len(NODES)
+    rented[GPU]["observation"]["service"]["installed"] = True
+    assert first_starts(set_up(rented, controller=WITH_TOKEN, installed={})).count(False) == 1
 
 
 def test_no_node_starts_if_the_leaders_installation_has_failed(rented):
