@@ -52,8 +52,9 @@ def operator():
     link = Path(inventory.FOLDER, "distributed_hosts.yaml")
     HOSTS_FILE.parent.mkdir(exist_ok=True)
     text = inventory.hosts_file().replace("\np2p_voters:\n", f"\npreferred_leader: {LEADER}\np2p_voters:\n")
-    # As in the manual's example, no entry says which work a GPU does.
-    HOSTS_FILE.write_text(re.sub(r"(?m)^    (role: gpu_|training_enabled:|selfplay_enabled:).*\n", "", text))
+    # As in the manual's example, no entry says which work a GPU does, or where its code is.
+    omitted = "role: gpu_|training_enabled:|selfplay_enabled:|ringrift_path:|venv_activate:"
+    HOSTS_FILE.write_text(re.sub(rf"(?m)^    ({omitted}).*\n", "", text))
     link.unlink()
     link.symlink_to(HOSTS_FILE)
     TOKEN.parent.mkdir(exist_ok=True)
@@ -105,6 +106,7 @@ def test_the_same_command_makes_the_cluster():
     assert f"The set-up is done: 5 of 5 nodes run {version}, and {LEADER} leads." in run.said
     assert run.report["restarts"][0]["node"] == LEADER
     assert not any(finding["code"] == "RAFT_ELECTS" for finding in run.report["after"]["findings"])
+    assert f"ringrift_path: {FOLDERS[WITHOUT_LSOF]}\n" in HOSTS_FILE.read_text()
     token = TOKEN.read_text().strip()
     assert {on(name, "cat /etc/ringrift/cluster_auth_token") for name in NODES} == {token}
     assert TOKEN.stat().st_mode & 0o777 == 0o600

@@ -50,8 +50,8 @@ TOKEN_FILE_VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE"
 TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
 # The installer for a Mac keeps the token here, and names this file in the agent.
 MAC_TOKEN_FILE = "~/Library/Application Support/RingRift/cluster_auth_token"
-# The TCP ports of Raft, the orchestrator and RingRift's other servers.
-PORTS = (4321, 4322, 8765, 8766, 8770, 8771, 8772, 8790)
+# The TCP ports of Raft, SWIM, the orchestrator and RingRift's other servers.
+PORTS = (4321, 4322, 7947, 8765, 8766, 8770, 8771, 8772, 8790)
 
 # The orchestrator looks for its seeds in these variables.
 SEED_LISTS = (

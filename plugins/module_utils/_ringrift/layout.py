@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import re
 
+# The leader fetches a node's models as this user and from this folder, unless the node's entry names others.
+ASSUMED_USER, ASSUMED_FOLDER = "ubuntu", "~/ringrift/ai-service"
 # These are relative to the folder `ai-service`.
 SCRIPT = "scripts/p2p_orchestrator.py"
 HOSTS_FILE = "config/distributed_hosts.yaml"

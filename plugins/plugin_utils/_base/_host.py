@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The type of a host in the hosts file."""
 
+import re
 import typing as t
 
 ProviderName = t.Literal["lambda", "vast", "hetzner", "nebius", "vultr", "runpod", "aws", "mac", "local", "other"]
@@ -67,3 +68,9 @@ class Host(HostSummary):
     entry: dict[str, t.Any]
     # The line number of each key.
     lines: dict[str, int]
+
+
+def expand_home(path: str, user: str) -> str:
+    """Return a path on a node with the usual home folder of a user in place of `~`."""
+    home = "/root" if user == "root" else f"/home/{user}"
+    return re.sub(r"^~(?=/|$)", home, path).rstrip("/")

@@ -25,7 +25,7 @@ _SURROGATE = re.compile("[\ud800-\udfff]")
 EditedKey = t.Literal[
     "role", "training_enabled", "p2p_voter", "status", "tailscale_ip", "nat_blocked", "force_relay_mode",
     "relay_capable", "relay_primary", "relay_secondary", "relay_tertiary", "relay_quaternary",
-    "selfplay_enabled", "ssh_key", "p2p_voter_lost", "needs_userspace_tailscale",
+    "selfplay_enabled", "ssh_key", "p2p_voter_lost", "needs_userspace_tailscale", "ssh_user", "ringrift_path",
 ]  # fmt: skip
 # The new values of each host's keys. None removes the key.
 Edits = dict[str, dict[EditedKey, Scalar]]

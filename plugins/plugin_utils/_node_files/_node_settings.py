@@ -3,12 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Resolve the settings of a node. If the operator doesn't set an option, its value comes from the node. Pure."""
 
-import re
 import typing as t
 
 from ...module_utils._observation.schema import Observation
 from .._base import _providers
-from .._base._host import Host
+from .._base._host import Host, expand_home
 from . import _original_startup
 from ._role_options import defaults, options
 from ._types import NodeSettings, ProviderPathUsage
@@ -67,8 +66,7 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
     set_default(
         "path", software["path"], host["path"], provider_options.get(f"{provider}_path"), "~/ringrift/ai-service"
     )
-    home = "/root" if settings["user"] == "root" else f"/home/{settings['user']}"
-    settings["path"] = re.sub(r"^~(?=/|$)", home, settings["path"]).rstrip("/")
+    settings["path"] = expand_home(settings["path"], settings["user"])
     # Like `ringrift_path`, the setting may name the top of the checkout.
     if software["kind"] and software["path"] == f"{settings['path']}/ai-service":
         settings["path"] = software["path"]

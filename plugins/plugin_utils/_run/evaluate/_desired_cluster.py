@@ -10,7 +10,7 @@ from ..._base import _providers
 from ..._diagnosis import _cluster_state
 from ..._diagnosis.work._workers import takes_work
 from ..._findings._findings import Finding
-from ..._hosts_file import _file_findings, _gpu_roles, _hosts_edit
+from ..._hosts_file import _file_findings, _hosts_edit, _new_entry
 from ..._node_files import _checkout_update
 from ..._node_files._desired_state import DesiredNode
 from ..._node_files._types import CodeUpdate, NodeSettings
@@ -53,6 +53,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     successor = _successor(survey, plan)
     for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_nodes_without_raft(survey, plan)}:
         plan["nodes"][name]["without_raft"] = True
+    _complete_new_entries(survey, plan, settings_of, find_release)
 
     requested = survey.repairs.edits(plan["edits"]) if survey.may_edit_file else {}
     edits, blocked = _hosts_edit.split_editable(survey.text, requested, source)
@@ -94,6 +95,19 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         desired.tokens,
         token_file,
     )
+
+
+def _complete_new_entries(
+    survey: Survey, plan: ClusterPlan, settings_of: SettingsReader, find_release: ReleaseFinder
+) -> None:
+    """Add the edits for the machines that the run installs. The leader must read them before it starts."""
+    empty = {name: node for name, node in survey.changeable.items() if not _facts.has_orchestrator(node)}
+    decide = functools.partial(_installation.decide, survey)
+    decisions = desired_nodes(survey.cluster, plan, empty, survey.text, settings_of, find_release, decide).not_installed
+    for name, decision in decisions.items():
+        host, installation = survey.cluster["hosts"][name], decision.installation
+        if installation and (edits := _new_entry.edits(host, installation["folder"])):
+            plan["edits"].setdefault(name, {}).update(edits)
 
 
 def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdate | None:
@@ -140,9 +154,6 @@ def _cluster_plan(survey: Survey) -> ClusterPlan:
     for name, edit in survey.learned_addresses.items():
         if name in changeable:
             plan["edits"].setdefault(name, {}).update(edit)
-    for name in survey.changeable.keys() & changeable:
-        if _gpu_roles.lacks_role(survey.cluster["hosts"][name]) and _installation.is_new_machine(survey, name):
-            plan["edits"].setdefault(name, {})["training_enabled"] = True
     return plan
 
 

@@ -104,7 +104,7 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
             _findings.make(cause, name, [result["msg"] if "cause" in result else _changes.failure_reason(result)])
         )
     evidence = [f"no orchestrator was found at {settings['path']}"]
-    if machine is None or not is_new_machine(survey, name):
+    if machine is None or not (machine["is_unfinished"] or _is_wanted(name, survey)):
         is_voter = name in survey.voters
         return Decision(
             _findings.make("NO_ORCHESTRATOR.voter" if is_voter else "NO_ORCHESTRATOR.worker", name, evidence)
@@ -122,14 +122,6 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
     if machine["is_unfinished"]:
         finding = _findings.make("NO_ORCHESTRATOR.unfinished", name, [f"{installation['root']} is unfinished"])
     return Decision(finding, installation if is_due and "orchestrator" not in observation["errors"] else None)
-
-
-def is_new_machine(survey: Survey, name: str) -> bool:
-    """Return whether an observed machine is to be installed, or has been and has not started yet."""
-    observation = survey.observations[name]
-    if machine := observation["orchestrator"]["empty_machine"]:
-        return machine["is_unfinished"] or _is_wanted(name, survey)
-    return _facts.is_fresh(observation)
 
 
 def _is_wanted(name: str, survey: Survey) -> bool:

@@ -68,12 +68,25 @@ def test_the_machines_get_the_controllers_code_and_the_cluster_a_token(rented):
     assert not (plan["waves"] or plan["lease"])
 
 
-@pytest.mark.parametrize("line", ["", "role: gpu_selfplay", "training_enabled: false"])
-@pytest.mark.parametrize("is_installed", [False, True])
-def test_a_new_gpu_trains_unless_its_entry_says_otherwise(rented, line, is_installed):
-    text = hosts().replace("gpu: RTX 4090", f"gpu: RTX 4090\n    {line}")
-    plan = set_up(install(rented, *[GPU] if is_installed else []), text, WITH_TOKEN)
-    assert plan["edits"] == ({} if line else {GPU: {"training_enabled": True}})
+@pytest.mark.parametrize(
+    ("lines", "edits"),
+    [
+        ([], {"training_enabled": True}),
+        (["role: gpu_selfplay"], {}),
+        (["training_enabled: false", "ringrift_path: ~/ringrift/ai-service/"], {}),
+        (["role: gpu_selfplay", "ringrift_path: ~/code"], {"ringrift_path": "/home/ubuntu/code/ai-service"}),
+        (
+            ["role: gpu_selfplay", "provider: runpod"],
+            {"ssh_user": "root", "ringrift_path": "/workspace/ringrift/ai-service"},
+        ),
+        (["role: gpu_selfplay", "provider: vultr", "ssh_user: root"], {}),
+        (["role: gpu_selfplay", "provider: vultr", "ssh-user: root"], {}),
+    ],
+)
+def test_a_new_entry_gets_what_ringrift_needs_to_train_there_and_to_fetch_the_model(rented, lines, edits):
+    text = hosts().replace("gpu: RTX 4090", "\n    ".join(["gpu: RTX 4090", *lines]))
+    rented[GPU]["observation"]["orchestrator"]["path"] = None
+    assert set_up(rented, text)["edits"].get(GPU, {}) == edits
 
 
 def test_the_first_advice_is_the_set_up(rented):
