@@ -103,7 +103,7 @@ def _complete_new_entries(
     """Add the edits for the machines that the run installs. The leader must read them before it starts."""
     empty = {name: node for name, node in survey.changeable.items() if not _facts.has_orchestrator(node)}
     decide = functools.partial(_installation.decide, survey)
-    decisions = desired_nodes(survey.cluster, plan, empty, survey.text, settings_of, find_release, decide).not_installed
+    decisions = desired_nodes(survey.cluster, plan, empty, "", settings_of, find_release, decide).not_installed
     for name, decision in decisions.items():
         host, installation = survey.cluster["hosts"][name], decision.installation
         if installation and (edits := _new_entry.edits(host, installation["folder"])):
