@@ -189,7 +189,9 @@ def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagno
         for name, edit in desired.edits.items()
     )
     is_refusing = any(finding["cause_name"] == "NO_WORK.refused" for finding in diagnosis["findings"])
-    if survey.inputs.final or desired.successor or not (enables_work or is_refusing):
+    # The preview of an installation can't show this restart, so it is left to the next run.
+    is_first_pass = not survey.inputs.final and survey.inputs.installed is None
+    if not is_first_pass or desired.successor or not (enables_work or is_refusing):
         return []
     return [name for name in survey.scope if name in survey.leaders and name in desired.nodes]
 

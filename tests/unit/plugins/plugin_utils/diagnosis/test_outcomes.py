@@ -173,6 +173,21 @@ def test_a_node_that_was_added_is_reported(cluster):
     assert cluster.check(60) == ["NO_WORK.refused"]
 
 
+@pytest.mark.parametrize(("installed", "restarts"), [(None, True), ({}, False)])
+def test_a_leader_that_refuses_a_node_restarts_but_not_in_the_run_that_installs_it(cluster, installed, restarts):
+    cluster.leader = VOTERS[0]
+    cluster.mac_follows(cluster.leader)
+    cluster.follow(cluster.leader)
+    for seen in cluster.all():
+        seen["hosts_file"]["preferred_leader"] = cluster.leader
+    cluster.check(preferred=cluster.leader)
+    activity = cluster.report["history"]["activity"]
+    del activity["leaders_list"]["disabled"][WORKER]
+    plan = cluster.judge(cluster.leader, activity=activity, installed=installed)
+    assert "NO_WORK.refused" in [finding["cause_name"] for finding in plan["before"]["findings"]]
+    assert any(cluster.leader in wave for wave in plan["waves"]) == restarts
+
+
 # The third outcome: jobs that make progress.
 
 
