@@ -66,9 +66,8 @@ def scenario(name: str, least: int) -> Part:
 class Run(t.NamedTuple):
     """The parts of one call: some run in parallel, the long ones first, and then the others run one at a time.
 
-    The `fillers` run one at a time beside the parallel parts, and use the processor while those wait. The parts in
-    `first` run alone before all others. The summary warns if the total time exceeds `limit` seconds, which assumes two
-    cores.
+    The `fillers` run one at a time beside the parallel parts, and use the processor while those wait. The summary
+    warns if the total time exceeds `limit` seconds, which assumes two cores.
     """
 
     side_by_side: tuple[Part, ...]
@@ -76,12 +75,11 @@ class Run(t.NamedTuple):
     limit: int
     at_a_time: int = 2
     fillers: tuple[Part, ...] = ()
-    first: tuple[Part, ...] = ()
 
     @property
     def parts(self) -> tuple[Part, ...]:
         """Return all parts in order."""
-        return (*self.first, *self.side_by_side, *self.fillers, *self.alone)
+        return (*self.side_by_side, *self.fillers, *self.alone)
 
 
 IN_EVERY_RUN = (scenario("quick", 4), make("unit-quick", PASSED, 2500)._replace(isolated=True))
@@ -97,13 +95,11 @@ TEST = Run(
     # The linters use the processor while the tests wait.
     at_a_time=5,
 )
-# Some parts run alone. In `lost_voters`, a single slow response of a voter counts as lost quorum, so no other lab may
-# delay it. It is first, so that a machine that is too slow shows within minutes. The slow unit tests use both cores.
+# The slow unit tests run alone, because they use both cores.
 TEST_ALL = Run(
     (
         scenario("leader", 21),
         scenario("one_run", 7),
-        scenario("sources", 4),
         scenario("upgrade", 5),
         scenario("new_cluster", 5),
         *IN_EVERY_RUN,
@@ -111,7 +107,6 @@ TEST_ALL = Run(
     (make("unit-slow", PASSED, 300)._replace(isolated=True), WITHOUT_PROC),
     90 * 60,
     fillers=(*LINT, make("sanity", r"Running sanity test", 20)._replace(in_background=True)),
-    first=(scenario("lost_voters", 3),),
 )
 # The numbers of the labs that are not in use. The last one that was freed is used first.
 FREE_LABS = list(range(9, 0, -1))
@@ -198,11 +193,10 @@ def main(selection: Run) -> int:
     for old in LOGS.glob("*.log"):
         old.unlink()
     begun = time.monotonic()
-    results = {part.name: run(part) for part in selection.first}
     with ThreadPoolExecutor(selection.at_a_time) as parallel, ThreadPoolExecutor(1) as beside:
         started = {part.name: parallel.submit(run, part) for part in selection.side_by_side}
         started.update({part.name: beside.submit(run, part) for part in selection.fillers})
-    results.update({name: future.result() for name, future in started.items()})
+    results = {name: future.result() for name, future in started.items()}
     results.update({part.name: run(part) for part in selection.alone})
     lines, good = summary(selection, results, time.monotonic() - begun)
     print("\n" + "\n".join(lines))

@@ -159,8 +159,8 @@ def test_what_speaks_against_a_revision_is_told_before_any_restart():
     assert done.returncode != 0
     said = " ".join(done.stdout.split())
     for part in (
-        "can't run with /usr/bin/python3: its requirements are not met: "
-        "not-installed-there is missing (requirements.txt:2: not-installed-there>=1.2).",
+        "its code can't be updated: it lacks packages: "
+        "not-installed-there is missing (requirements.txt:2: not-installed-there>=1.2)",
         f"has local changes (ai-service/{SCRIPT})",
         f"{RELEASED} is skipped: tracked files below {PATHS[RELEASED]}/current are changed on the node",
     ):
