@@ -310,6 +310,8 @@ def test_raft_elects_a_second_leader_until_it_is_off_on_a_majority_of_its_member
     peers = lab.peers("a", "b", "c")
 
     def launch(name, *arguments, **environment):
+        # The stand-in only checks whether the package is installed.
+        (lab.root(name) / "pysyncobj.py").touch()
         coordinator = {"RINGRIFT_IS_COORDINATOR": "true"} if name == "a" else {}
         return lab.launch(name, "--peers", peers, *arguments, **coordinator, **environment)
 
