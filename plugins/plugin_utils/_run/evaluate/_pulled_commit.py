@@ -50,7 +50,9 @@ def plan(survey: Survey, nodes: Nodes, restarted: t.Iterable[str], proven: t.Ite
 
     The `proven` commits have worked before, and need none.
     """
-    updated = {name for name in restarted if nodes[name].update_due and nodes[name].requested_commit()}
+    # An update can only revert a node whose checkout it moves itself.
+    due = {name: nodes[name] for name in restarted if nodes[name].update_due}
+    updated = {name for name, node in due.items() if node.requested_commit() not in (None, node.software["revision"])}
     moved = [name for name in restarted if has_moved(nodes[name].observation) and name not in updated]
     # Without a soak, the operator has asked for no trial.
     commits = {str(nodes[name].software["revision"]) for name in moved if survey.settings["p2p_soak"]}
