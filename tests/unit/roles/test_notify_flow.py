@@ -166,7 +166,7 @@ def test_a_check_that_cannot_run_sends_one_alert(tmp_path, server, name, text, o
 def test_a_check_that_runs_sends_no_alert_at_its_exit(tmp_path, server):
     done = fake_nodes.Nodes(tmp_path, 5).run("playbook", "ringrift.p2p.diagnose", "-e", f"p2p_notify={server.address}")
     headlines = [text.splitlines()[0] for text in server.texts]
-    assert headlines == ["The cluster is healthy, with 1 minor finding."], done["output"]
+    assert headlines == ["The cluster is healthy."], done["output"]
     assert done["output"].count("message  ") == 1
 
 

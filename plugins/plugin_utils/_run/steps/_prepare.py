@@ -54,6 +54,8 @@ class WriteGeneration(_PreparationStep):
     def _secrets(self, state: RunState, name: str, variables: Variables) -> list[FileEntry]:
         """Return the files that hold secrets. The run plan has only their paths, to keep the values out of it."""
         work = state.plan["nodes"][name]
+        if not work["secrets"]:
+            return []
         observation = state.node(name).first_check["observation"]
         context = {"p2p_observation": observation, "p2p_node": work["planned"], "p2p_cluster": state.plan["cluster"]}
         templar = Templar(loader=self._loader, variables={**variables, **context})
