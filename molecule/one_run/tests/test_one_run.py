@@ -116,8 +116,9 @@ def steady_second_leader():
 
 
 def assert_whole(done, connected):
-    """The run ended well, exactly these nodes are connected, and the coordinator leads."""
-    assert done.status == 0, done.said[-8000:]
+    """Only the node that never starts is left over, exactly these nodes are connected, and the coordinator leads."""
+    assert done.status != 0 and done.report["result"]["status"] == "unfinished", done.said[-8000:]
+    assert set(done.report["run"]["progress"]["remaining"]) == {NEVER_STARTS}, done.said[-8000:]
     after = done.report["after"]
     assert {name for name, node in after["nodes"].items() if node["connected"]} == connected, done.said[-8000:]
     assert after["leader"] == COORDINATOR and after["leader_agreed"], done.said[-8000:]
@@ -179,7 +180,9 @@ def test_two_voters_that_are_gone_for_good_are_replaced_as_the_run_says(history)
 
 def roll_back(names, second_leaders):
     """Roll these nodes back, and add those that Raft would make leaders again to `second_leaders`."""
-    done = run(f"ansible-playbook playbooks/rollback.yml -l {','.join(names)}")
+    # After a rollback that has skipped a node, a plain one would only finish it.
+    all_runs = " -e p2p_run=0" if second_leaders else ""
+    done = run(f"ansible-playbook playbooks/rollback.yml -l {','.join(names)}{all_runs}")
     remaining = done.report["run"]["progress"]["remaining"]
     assert all("makes a second leader" in why["detail"] for why in remaining.values()), done.said[-8000:]
     assert (done.status == 0) == (not remaining), done.said[-8000:]
