@@ -65,7 +65,11 @@ def check_built_in(view: ClusterView) -> t.Iterator[Finding]:
     members = {view.cluster["hosts"][name]["tailscale_address"] for name in view.members}
     members.update(address for node in view.observed.values() for address in node["overlay"]["addresses"])
     for seed in sorted({seed for node in view.observed.values() for seed in node["seeds"]["answering"]}):
-        host = addresses.split_host_port(seed)[0]
+        try:
+            host = addresses.split_host_port(seed)[0]
+        except ValueError:
+            # A node may report any text.
+            continue
         names = view.tailscale_peers[host][0]["addresses"] if host in view.tailscale_peers else [host]
         if members.isdisjoint(names):
             evidence = [f"{seed} accepts connections, but no member has that address"]
