@@ -42,10 +42,10 @@ def status(run):
     return run.report["result"]["status"]
 
 
-def retire(operator, name, result="done"):
+def retire(operator, name):
     operator.cluster.machines[name].power_off()
     operator.cluster.sleep(600)
-    assert status(operator.type(f"{PLAY}stabilize.yml -e p2p_gone={name}")) == result, operator.transcript()
+    assert status(operator.type(f"{PLAY}stabilize.yml -e p2p_gone={name}")) == "done", operator.transcript()
 
 
 # --- one node can't stop the undo ---
@@ -139,8 +139,7 @@ def test_the_undo_after_a_long_wait_keeps_the_change_that_has_ended_it(operator,
     def sleep_and_retire(seconds):
         if due and cluster.now > due[0]:
             due.clear()
-            # The node that trains still dials it.
-            retire(operator, "hetzner-4", "unfinished")
+            retire(operator, "hetzner-4")
         sleep(seconds)
 
     monkeypatch.setattr(cluster, "sleep", sleep_and_retire)

@@ -111,6 +111,15 @@ def start(folder, line, script="p2p_orchestrator.py"):
     return wait_for(script)
 
 
+def wait_for_output(folder):
+    """Return the log, once a script has been loaded and has written to it."""
+    deadline = time.monotonic() + TIMEOUT
+    while not (output := (folder / "own.log").read_text()):
+        assert time.monotonic() < deadline
+        time.sleep(0.02)
+    return output
+
+
 def state(pid):
     return procfs.stat(pid).state
 
@@ -191,18 +200,16 @@ def test_after_a_reboot_a_paused_keepalive_is_started_and_its_old_pid_gets_no_si
 
 @pytest.mark.parametrize("paused_first", [False, True])
 def test_a_disabled_keepalive_returns_in_its_virtual_environment(folder, watchdogs, paused_first):
-    keepalive = start(folder, "PATH=venv/bin:$PATH python universal_keepalive.py", "universal_keepalive.py")
+    # Python warns about an environment with a relative path.
+    keepalive = start(folder, "PATH=venv/bin:$PATH python -Wignore universal_keepalive.py", "universal_keepalive.py")
     if paused_first:
         watchdogs.pause(watchdogs.survey(None, True, False), "r1")
     assert [change.action for change in watchdogs.disable()] == ["disabled"]
     assert procfs.start_ticks(keepalive) is None and watchdogs.disable() == []
     (folder / "own.log").write_text("")
     watchdogs.restore(only_supervisors=False)
-    restored, deadline = wait_for("universal_keepalive.py"), time.monotonic() + TIMEOUT
-    while not (folder / "own.log").read_text():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-    assert (folder / "own.log").read_text() == "started\n" and os.getsid(restored) == restored
+    restored = wait_for("universal_keepalive.py")
+    assert wait_for_output(folder) == "started\n" and os.getsid(restored) == restored
 
 
 @pytest.mark.parametrize(
@@ -243,6 +250,7 @@ def test_ringrifts_supervisor_is_the_startup_method_even_between_two_children(fo
 @pytest.mark.parametrize("missing", ["p2p_supervisor.py", "p2p_orchestrator.py"])
 def test_a_startup_that_cannot_be_repeated_is_an_obstacle(folder, watchdogs, missing):
     orchestrator = start(folder, "venv/bin/python p2p_supervisor.py")
+    wait_for_output(folder)
     (folder / missing).unlink()
     (obstacle,) = watchdogs.survey(orchestrator, False, False).obstacles
     assert f"{missing} no longer exists" in obstacle
