@@ -892,6 +892,7 @@ releases:
         set ``orchestrator_disable_rivals: false`` or ``orchestrator_remote_healers:
         true``. To restart nothing, run ``protect``.'
       bugfixes:
+      - A Mac whose token is in ``.env.local`` can hand over the lead.
       - A ``git pull`` that depends on RingRift's switch for updates is not reported
         while that is off.
       - A failed item counts with all its attempts, so that the first one shows its
@@ -952,6 +953,10 @@ releases:
       - A copy of a model must leave 10 GB free, instead of 30 % of the disk.
       - A machine that answers at one of RingRift's built-in seed addresses and is
         no member is reported (``SEED_FOREIGN``).
+      - A new machine starts without Raft. Its entry gets the ``training_enabled``,
+        ``ssh_user`` and ``ringrift_path`` that RingRift needs to train there and
+        to fetch the model. A running GPU node that claims no training for lack of
+        a role is reported as ``NO_WORK.no_role``.
       - A new node gets the cluster's token from RingRift's file on the controller,
         so a vault is optional.
       - A node that needs Tailscale and has none gets the command to join. Userspace
@@ -985,6 +990,8 @@ releases:
         from rented machines, and saves each training loop's best network. It needs
         Python 3.15.
       security_fixes:
+      - A node's text in a printed ``ansible`` command can no longer become a template
+        on the controller.
       - A password in ``orchestrator_repository`` no longer stays in ``.git/config``.
         Remove it there on the nodes that 2.0.0 has installed.
       - Another node's ``origin`` can no longer run as a command on an empty machine.
