@@ -52,8 +52,8 @@ class Incident(t.NamedTuple):
         return self.start <= moment < self.start + self.seconds
 
 
-def hosts_file(workers):
-    lines = [f"preferred_leader: {MAC}", f"p2p_voters: [{', '.join(VOTERS)}]", "hosts:"]
+def hosts_file(workers, voters=VOTERS):
+    lines = [f"preferred_leader: {MAC}", f"p2p_voters: [{', '.join(voters)}]", "hosts:"]
     for number, name in enumerate((*VOTERS, *workers, MAC)):
         lines += [f"  {name}:", f"    ssh_host: {healthy.address(number)}", "    ssh_user: root"]
         lines += ["    role: gpu_training_primary", "    gpu: GH200"] if name in workers else ["    role: coordinator"]
@@ -63,8 +63,8 @@ def hosts_file(workers):
 class MonitoredCluster:
     """Each call of `check` is one scheduled check on the Mac."""
 
-    def __init__(self, incidents=(), workers=WORKERS):
-        self.incidents, self.workers, self.text = list(incidents), workers, hosts_file(workers)
+    def __init__(self, incidents=(), workers=WORKERS, voters=VOTERS):
+        self.incidents, self.workers, self.text = list(incidents), workers, hosts_file(workers, voters)
         self.report, self.state, self.messages = None, _alerts.parse_state(None), []
         self._healthy = pickle.dumps(self._healthy_observations())
 

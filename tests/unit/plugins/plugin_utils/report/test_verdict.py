@@ -23,6 +23,7 @@ from ansible_collections.ringrift.p2p.tests.simulation.monitored_cluster import 
     HOUR,
     INTERVAL,
     MAC,
+    VOTERS,
     WORKERS,
     Incident,
     MonitoredCluster,
@@ -216,7 +217,8 @@ def test_partial_failures_missing_nodes_and_gaps_are_not_healthy(chosen, asleep)
         for (kind, first, checks), node in zip(chosen, WORKERS[1:])
     ]
     nights = [Incident("mac_asleep", MAC, first * INTERVAL, checks * INTERVAL) for first, checks in asleep]
-    cluster, series, sightings = MonitoredCluster([*incidents, *nights], WORKERS[:3]), [], []
+    # A cluster whose leader does not vote is never healthy.
+    cluster, series, sightings = MonitoredCluster([*incidents, *nights], WORKERS[:3], (MAC, *VOTERS[:2])), [], []
     for moment in (number * INTERVAL for number in range(40)):
         if cluster.active("mac_asleep", moment):
             series = []
