@@ -97,13 +97,7 @@ TEST = Run(
 )
 # The slow unit tests run alone, because they use both cores.
 TEST_ALL = Run(
-    (
-        scenario("leader", 21),
-        scenario("one_run", 7),
-        scenario("upgrade", 5),
-        scenario("new_cluster", 5),
-        *IN_EVERY_RUN,
-    ),
+    (scenario("leader", 21), scenario("one_run", 7), scenario("upgrade", 5), scenario("new_cluster", 5), *IN_EVERY_RUN),
     (make("unit-slow", PASSED, 300)._replace(isolated=True), WITHOUT_PROC),
     90 * 60,
     fillers=(*LINT, make("sanity", r"Running sanity test", 20)._replace(in_background=True)),
