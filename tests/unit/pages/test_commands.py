@@ -76,7 +76,8 @@ def _text(item: ast.expr) -> str:
         if isinstance(part, ast.FormattedValue):
             name = ast.unparse(part.value).rpartition(".")[2]
             example = next((example for before, example in FILLED_IN.items() if text.endswith(before)), "NODE")
-            text += str(getattr(_catalogue, name, example))
+            # The options of the operator's own call may be none.
+            text += "" if name == "options" else str(getattr(_catalogue, name, example))
         else:
             text += _text(part)
     return text
