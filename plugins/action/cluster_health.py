@@ -13,7 +13,7 @@ from ..modules import cluster_health
 from ..plugin_utils._base import _module_output
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
-from ..plugin_utils._node_files._direct_call import DirectAction
+from ..plugin_utils._desired._direct_call import DirectAction
 
 display = Display()
 

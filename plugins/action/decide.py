@@ -13,24 +13,17 @@ from ..plugin_utils._base import _changes, _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._diagnosis import _cluster_state
-from ..plugin_utils._observation import _rare_heartbeats
-from ..plugin_utils._report._run_types import RunSetup
+from ..plugin_utils._facts import _rare_heartbeats
+from ..plugin_utils._records._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
-from ..plugin_utils._run.evaluate import _cordon, _installation, _pulled_commit, _waves
-from ..plugin_utils._run.execute import _finalize, _fulfilment, _hosts_file_sharing, _model_copies, _preparation, _soak
-from ..plugin_utils._run.execute._task_memory import TaskMemory
-from ..plugin_utils._run.inputs import (
-    _heartbeat_wait,
-    _inputs,
-    _leases,
-    _pause,
-    _probe_plan,
-    _stated_request,
-    _task_context,
-    _voter_hosts_files,
-)
+from ..plugin_utils._run.check import _heartbeat_wait, _probe_plan, _voter_hosts_files
 from ..plugin_utils._run.mac import _mac_outcome
+from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _waves
+from ..plugin_utils._run.request import _inputs, _leases, _pause, _stated_request, _task_context
+from ..plugin_utils._run.resume import _fulfilment
+from ..plugin_utils._run.resume._task_memory import TaskMemory
+from ..plugin_utils._run.work import _finalize, _hosts_file_sharing, _model_copies, _preparation, _soak
 
 
 class ActionModule(_task_context.RunAction):

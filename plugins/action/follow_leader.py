@@ -4,7 +4,7 @@
 
 from ..modules import follow_leader
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files._direct_call import DirectAction
+from ..plugin_utils._desired._direct_call import DirectAction
 from . import cluster_health
 
 

@@ -18,7 +18,7 @@ from ..plugin_utils._base import _changes, _regular_file, _settings, _text
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import HostsFileResult
 from ..plugin_utils._hosts_file import _hosts_edit, _parser, _spelling, _values
-from ..plugin_utils._run.inputs._task_context import ControllerAction
+from ..plugin_utils._run.request._task_context import ControllerAction
 
 OPTIONS = {
     "path": {"type": "path", "required": True},

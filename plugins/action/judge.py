@@ -14,16 +14,18 @@ from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._command import required_step
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
+from ..plugin_utils._desired import _checkout_update, _source_release
+from ..plugin_utils._desired._source_tree import PackedRelease
+from ..plugin_utils._desired._types import NodeSettings
 from ..plugin_utils._diagnosis import _activity
+from ..plugin_utils._facts import _rare_heartbeats
 from ..plugin_utils._hosts_file import _spelling
-from ..plugin_utils._node_files import _checkout_update, _source_release
-from ..plugin_utils._node_files._source_tree import PackedRelease
-from ..plugin_utils._node_files._types import NodeSettings
-from ..plugin_utils._observation import _rare_heartbeats
+from ..plugin_utils._records._run_types import RunPlan
 from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
-from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
-from ..plugin_utils._run.evaluate import (
+from ..plugin_utils._run.check import _open_ports, _probe_plan, _voter_hosts_files
+from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_healers, _mac_plan, _new_leader
+from ..plugin_utils._run.plan import (
     _evaluation,
     _recovery,
     _removal,
@@ -35,17 +37,10 @@ from ..plugin_utils._run.evaluate import (
     _update_check,
     _waves,
 )
-from ..plugin_utils._run.evaluate._survey import EvaluationInputs, survey
-from ..plugin_utils._run.execute import _finalize, _long_wait, _model_copies, _soak
-from ..plugin_utils._run.inputs import (
-    _command_line,
-    _inputs,
-    _open_ports,
-    _probe_plan,
-    _task_context,
-    _voter_hosts_files,
-)
-from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_healers, _mac_plan, _new_leader
+from ..plugin_utils._run.plan._survey import EvaluationInputs, survey
+from ..plugin_utils._run.request import _command_line, _inputs, _task_context
+from ..plugin_utils._run.resume import _long_wait
+from ..plugin_utils._run.work import _finalize, _model_copies, _soak
 
 OPTIONS = {"observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK}}
 

@@ -6,8 +6,8 @@ import base64
 
 from ..modules import node_config
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files import _node_code, _rendering
-from ..plugin_utils._node_files._direct_call import DirectAction
+from ..plugin_utils._desired import _node_code, _rendering
+from ..plugin_utils._desired._direct_call import DirectAction
 
 _UNDO = _rendering.undo()
 

@@ -15,7 +15,7 @@ from ..plugin_utils._base import _changes, _module_output, _text
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
 from ..plugin_utils._base._task_results import TaskResult
-from ..plugin_utils._node_files._direct_call import DirectAction
+from ..plugin_utils._desired._direct_call import DirectAction
 from ..plugin_utils._report import _evidence, _report_files
 
 # The memory in bytes that processing one response may use.

@@ -12,7 +12,7 @@ from ansible.plugins.action import ActionBase
 from ..plugin_utils._base import _failure_causes, _module_output, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._resource_limits import LimitExceeded, TimeLimitExceeded, limit_resources
-from ..plugin_utils._observation import _validation
+from ..plugin_utils._facts import _validation
 
 # The time in seconds beyond the window, and the memory in bytes, that one node may use.
 TIME_MARGIN = 60.0

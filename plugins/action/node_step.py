@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run a step for one node. Documented in the module of the same name."""
 
-from ..plugin_utils._node_files import _node_code
+from ..plugin_utils._desired import _node_code
 from ..plugin_utils._run.steps import (
     _await_jobs,
     _confirm,

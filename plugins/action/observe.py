@@ -14,12 +14,13 @@ from ..plugin_utils._base import _failure_causes, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._network_archive import Archive
 from ..plugin_utils._base._task_results import UpdatePreview
-from ..plugin_utils._node_files import _direct_call, _node_code, _paths, _role_options
-from ..plugin_utils._node_files._types import CheckoutArguments
+from ..plugin_utils._desired import _direct_call, _node_code, _paths, _role_options
+from ..plugin_utils._desired._types import CheckoutArguments
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.execute import _modules
-from ..plugin_utils._run.execute._node_action import module_caller
-from ..plugin_utils._run.inputs import _open_ports, _probe_plan, _task_context
+from ..plugin_utils._run.calls import _modules
+from ..plugin_utils._run.calls._node_action import module_caller
+from ..plugin_utils._run.check import _open_ports, _probe_plan
+from ..plugin_utils._run.request import _task_context
 from . import node_info
 
 ENTRY_POINT = "_observation.probe_runner"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 from ..modules import orchestrator_cordon
-from ..plugin_utils._node_files._direct_call import DirectAction
+from ..plugin_utils._desired._direct_call import DirectAction
 
 
 class ActionModule(DirectAction):

@@ -13,7 +13,7 @@ from ..module_utils._cluster import lease_request
 from ..module_utils._cluster.lease import LeaseAction, identity, proven_dead
 from ..modules import restart_lease
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files._direct_call import DirectAction
+from ..plugin_utils._desired._direct_call import DirectAction
 
 
 class ActionModule(DirectAction):

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._run.inputs import _versions
+from ..plugin_utils._run.request import _versions
 
 # With another inventory plugin, Ansible may load this file first.
 _versions.require()

@@ -20,7 +20,7 @@ from ansible import constants as C
 from ansible.executor.stats import AggregateStats
 from ansible.plugins.callback import CallbackBase
 
-from ..callback import console
+from . import console
 
 
 class CallbackModule(CallbackBase):

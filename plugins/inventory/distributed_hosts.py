@@ -106,8 +106,8 @@ from ansible.plugins.loader import inventory_loader
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..plugin_utils._report import _reports_directory
-from ..plugin_utils._run.execute import _exit_alert
-from ..plugin_utils._run.inputs import _versions
+from ..plugin_utils._run.request import _versions
+from ..plugin_utils._run.work import _exit_alert
 
 # This plugin arms the alert of a scheduled check, so it must load even if the rest of the collection does not.
 IMPORT_ERROR: Exception | None = None

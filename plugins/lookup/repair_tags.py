@@ -36,13 +36,13 @@ import typing as t
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 
-from ..plugin_utils._run.inputs import _versions
+from ..plugin_utils._run.request import _versions
 
 # With another inventory plugin, Ansible may load this file first.
 _versions.require()
 
 from ..plugin_utils._base import _booleans
-from ..plugin_utils._run.inputs import _command_line, _tags
+from ..plugin_utils._run.request import _command_line, _tags
 
 display = Display()
 

@@ -34,13 +34,13 @@ import typing as t
 
 from ansible.plugins.lookup import LookupBase
 
-from ..plugin_utils._run.inputs import _versions
+from ..plugin_utils._run.request import _versions
 
 # With another inventory plugin, Ansible may load this file first.
 _versions.require()
 
 from ..plugin_utils._run._state import LIMITED_TO
-from ..plugin_utils._run.inputs import _invocation, _limit
+from ..plugin_utils._run.request import _invocation, _limit
 
 PATTERN = "p2p"
 

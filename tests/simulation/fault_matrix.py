@@ -14,12 +14,9 @@ import sys
 import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._repair_node import (
-    GenerationWrite,
-    NodeReadiness,
-)
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._restart_node import NodeRestart
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._repair_node import GenerationWrite, NodeReadiness
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._restart_node import NodeRestart
 from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.module_calls import (
     FAILS,

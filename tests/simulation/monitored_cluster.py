@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_lo
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring.chat._terminal import Terminal
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy, partial, untouched_cluster
 
 HOUR, DAY, INTERVAL = 3600.0, 86400.0, 1800.0

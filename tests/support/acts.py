@@ -12,9 +12,10 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import
     NodeOutcome,
     OutcomeStatus,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_types import NodeWork
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._records._run_types import NodeWork
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import RunState
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _node_action, _repair_node, _restart_node
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.calls import _node_action
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _repair_node, _restart_node
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support.completion import complete
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _checkout_update, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _checkout_update, _role_options
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 OLD, NEW, NEWER = "a" * 40, "b" * 40, "c" * 40

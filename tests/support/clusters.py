@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis, _view
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 from ansible_collections.ringrift.p2p.tests.support import completion, healthy, partial
 
 NOW = healthy.NOW

@@ -17,17 +17,21 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms im
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _failure_causes
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._changes import TaskFailure
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._command import Command
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._types import (
     DiagnosisContext,
     DiagnosisSummary,
     NodeDiagnosis,
     NodeTarget,
 )
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _facts, _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import Finding
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._types import Cluster
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts, _validation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._types import ClusterPlan, ExcludedSeed, ExclusionCause
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology._types import (
+    ClusterPlan,
+    ExcludedSeed,
+    ExclusionCause,
+)
 
 Partial = t.Mapping[str, t.Any]
 _Record = t.TypeVar("_Record")

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _desired_nodes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _desired_nodes
 from ansible_collections.ringrift.p2p.tests.support import healthy, partial
 
 PEERS = ["203.0.113.60:8770", "203.0.113.40:8770"]

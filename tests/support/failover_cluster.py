@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _rare_heartbeats
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _rare_heartbeats
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, uncertain_cluster, untouched_cluster
 
 MAC, NEW, OTHER, WORKER = "mac-studio", "vultr-1", "nebius-2", "nebius-6"

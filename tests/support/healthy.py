@@ -18,9 +18,10 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SETTINGS_VARIABLE, WORK_SWITCHES
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes import PublicProcess
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings, _paths, _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _desired_nodes, _evaluation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _operator_settings, _paths, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _desired_nodes, _evaluation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import partial
 
 NOW = 1769310000.0

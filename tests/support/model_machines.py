@@ -10,8 +10,8 @@ import shutil
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import model_copy
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _model_transfer
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._model_transfer import CONTROLLER
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _model_transfer
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._model_transfer import CONTROLLER
 
 WEIGHTS, DATE = bytes(range(256)) * 10, 1769310000.25
 

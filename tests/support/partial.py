@@ -13,9 +13,9 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._host import Ho
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._node_plan import NodePlan
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._types import DiagnosisSummary
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._types import Cluster
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _wave_order
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._types import ClusterPlan
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_types import RunPlan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._records._run_types import RunPlan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _wave_order
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology._types import ClusterPlan
 from ansible_collections.ringrift.p2p.tests.support.completion import complete
 
 

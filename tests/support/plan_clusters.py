@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import random
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _plan
 from ansible_collections.ringrift.p2p.tests.support import partial
 
 PORT = 8770

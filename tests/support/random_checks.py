@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import 
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from hypothesis import strategies as st

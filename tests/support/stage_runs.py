@@ -97,7 +97,7 @@ def with_names(text):
 def without_direct_call(source):
     """Make an action plugin run its module, because a direct call would not reach a fake one."""
     lines = [line for line in source.splitlines() if "..modules import" not in line and "OPTIONS =" not in line]
-    source = "\n".join(lines).replace("_node_files._direct_call import", "_base._module_action import")
+    source = "\n".join(lines).replace("_desired._direct_call import", "_base._module_action import")
     source = source.replace("    ENTRY_POINT =", "    preload = staticmethod(lambda: None)\n    ENTRY_POINT =")
     return source.replace("DirectAction", "ModuleAction")
 

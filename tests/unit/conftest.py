@@ -23,11 +23,11 @@ MARKED = {
     "node": """plugins/module_utils service undo locks/test_lock_judgement.py plugins/modules/test_bootstrap_seeds.py
         plugins/modules/test_node_info.py""",
     "controller": """plugins/plugin_utils/base plugins/plugin_utils/diagnosis plugins/plugin_utils/hosts_file
-        plugins/plugin_utils/plan plugins/plugin_utils/report plugins/plugin_utils/run
+        plugins/plugin_utils/topology plugins/plugin_utils/report plugins/plugin_utils/run
         plugins/test_macos_controller.py mac""",
     "attack": """attack plugins/action locks/test_lock_guard.py plugins/module_utils/generation/test_attacked.py
         plugins/module_utils/generation/test_killed.py plugins/modules/test_node_config_shows.py
-        plugins/plugin_utils/observation/test_validation.py""",
+        plugins/plugin_utils/facts/test_validation.py""",
 }
 MARKED_PATHS = {marker: {HERE / name for name in names.split()} for marker, names in MARKED.items()}
 MORE = 10

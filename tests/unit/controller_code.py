@@ -48,31 +48,31 @@ def _module(name):
 @_on_controller
 def validate(observation, name):
     """Return an observation as the controller accepts it."""
-    return _module("_observation._validation").validate(observation, name)
+    return _module("_facts._validation").validate(observation, name)
 
 
 @_on_controller
 def render(template, values):
     """Return the text of one of a node's files."""
-    return _module("_node_files._rendering")._templates().get_template(template).render(values)
+    return _module("_desired._rendering")._templates().get_template(template).render(values)
 
 
 @_on_controller
 def undo_archive():
     """Return the content of undo.pyz."""
-    return _module("_node_files._node_code").undo()
+    return _module("_desired._node_code").undo()
 
 
 @_on_controller
 def lock_guard_archive():
     """Return the content of lock_guard.pyz."""
-    return _module("_node_files._node_code").lock_guard()
+    return _module("_desired._node_code").lock_guard()
 
 
 @_on_controller
 def keeper_holds_jobs(observation, planned_files):
     """Return the plan's prediction of whether the keeper holds the node's jobs through a restart."""
-    return _module("_run.evaluate._restart_effects").keeper_holds_jobs(observation, planned_files)
+    return _module("_run.plan._restart_effects").keeper_holds_jobs(observation, planned_files)
 
 
 @_on_controller

@@ -76,23 +76,23 @@ AREAS = {
         ("service/test_keeper_decisions.py", "service/test_keeper_journal.py", "service/test_keeper_system.py"),
     ),
     "waves": Area(
-        (f"{CONTROLLER}/_plan/_wave_order.py",),
+        (f"{CONTROLLER}/_topology/_wave_order.py",),
         (
-            f"{CONTROLLER}/plan/test_wave_order.py",
-            f"{CONTROLLER}/plan/test_wave_rules.py",
-            f"{CONTROLLER}/plan/test_wave_exceptions.py",
+            f"{CONTROLLER}/topology/test_wave_order.py",
+            f"{CONTROLLER}/topology/test_wave_rules.py",
+            f"{CONTROLLER}/topology/test_wave_exceptions.py",
         ),
     ),
     "evidence": Area(
-        (f"{CONTROLLER}/_observation/_failure_detector.py",),
+        (f"{CONTROLLER}/_facts/_failure_detector.py",),
         (
-            f"{CONTROLLER}/observation/test_failure_detector.py",
-            f"{CONTROLLER}/observation/test_failure_detector_rules.py",
-            f"{CONTROLLER}/observation/test_recovery_from_crash.py",
+            f"{CONTROLLER}/facts/test_failure_detector.py",
+            f"{CONTROLLER}/facts/test_failure_detector_rules.py",
+            f"{CONTROLLER}/facts/test_recovery_from_crash.py",
         ),
     ),
     "restart": Area(
-        (f"{CONTROLLER}/_run/execute/_restart_node.py",),
+        (f"{CONTROLLER}/_run/work/_restart_node.py",),
         tuple(f"{CONTROLLER}/run/test_restart_{part}.py" for part in ("node", "options", "waits")),
     ),
 }

@@ -9,7 +9,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._records import _types
 from ansible_collections.ringrift.p2p.tools.pages import (
     findings,
     observation_parts,

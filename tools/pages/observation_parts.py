@@ -6,7 +6,7 @@
 import re
 import textwrap
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _validation
 
 MODULE = "plugins/modules/node_info.py"
 _PARAGRAPH = re.compile(r"^    - The parts are .*\n(?:      .*\n)*", re.MULTILINE)

@@ -16,11 +16,12 @@ from unittest import mock
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import gpus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _checks, _record
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _evaluation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _evaluation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 HOSTS_FILE = Path(__file__).resolve().parents[2] / "docs" / "distributed_hosts.example.yaml"

@@ -1,13 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The JSON schemas of `report.json` and `plan.json`, from the types in `_report/_types.py`."""
+"""The JSON schemas of `report.json` and `plan.json`, from the types in `_records/_types.py`."""
 
 import json
 import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._records import _types
 
 # Objects that may have further keys.
 OPEN = (_types.Activity, _types.ReportedFinding, _types.NodeSummary, _types.ReportedRun)

@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
 import containers
 import lab
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _plan
 
 import inventory
 

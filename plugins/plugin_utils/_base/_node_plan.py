@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The type of one node's part of the plan. `_plan` computes it, and `_node_files` turns it into files."""
+"""The type of one node's part of the plan. `_topology` computes it, and `_desired` turns it into files."""
 
 import typing as t
 

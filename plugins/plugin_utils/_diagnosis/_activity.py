@@ -7,7 +7,7 @@ import typing as t
 
 from ...module_utils._observation.schema import JobTime
 from .._base._host import Host
-from .._observation import _validation
+from .._facts import _validation
 
 # If two checks are further apart than this many seconds, the first one says nothing about the time between them.
 # The longest schedule is an hour.

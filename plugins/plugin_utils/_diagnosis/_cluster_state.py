@@ -10,7 +10,7 @@ import typing as t
 
 from ...module_utils._cluster import view as _view
 from ...module_utils._cluster.view import ClusterState, StabilityResult, View
-from .._observation._facts import Views, has_heartbeat
+from .._facts._facts import Views, has_heartbeat
 
 
 def views_and_state(

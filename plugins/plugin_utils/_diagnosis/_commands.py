@@ -11,8 +11,8 @@ from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
 from ...module_utils._release import pip_command, pytorch
 from .._base._command import Command
+from .._facts import _facts
 from .._findings import _findings
-from .._observation import _facts
 
 # The log file in a container whose original startup configuration is unknown.
 CONTAINER_LOG = "/var/log/ringrift/orchestrator.log"

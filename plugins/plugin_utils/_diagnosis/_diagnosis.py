@@ -6,13 +6,13 @@
 import typing as t
 
 from .._base._settings import Settings
+from .._facts import _status
+from .._facts._facts import Observations
 from .._findings import _catalogue, _findings
 from .._findings._catalogue import Code
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation import _status
-from .._observation._facts import Observations
-from .._plan._types import ClusterPlan
+from .._topology._types import ClusterPlan
 from . import _repairs, _view
 from ._rules import RULES
 from ._types import Diagnosis, DiagnosisContext, NodeDiagnosis

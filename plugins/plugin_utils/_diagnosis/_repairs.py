@@ -10,14 +10,14 @@ import typing as t
 
 from ...module_utils._cluster.view import ClusterState
 from ...module_utils._observation.schema import Observation
+from .._desired import _paths
+from .._facts import _failure_detector, _features
+from .._facts._facts import has_file, process_age, responds
+from .._facts._status import HealthStatus
 from .._findings import _catalogue, _findings
 from .._findings._catalogue import Cause, Code, Trait
 from .._findings._findings import Finding
 from .._findings._tailscale import OFF_TAILSCALE
-from .._node_files import _paths
-from .._observation import _failure_detector, _features
-from .._observation._facts import has_file, process_age, responds
-from .._observation._status import HealthStatus
 from ._types import NodeTarget, RequiredWork
 from ._view import NodeView
 from .node import _config_drift

@@ -8,17 +8,17 @@ import typing as t
 from ...module_utils._cluster.view import ClusterState, StabilityResult, StateSummary
 from ...module_utils._observation.schema import ProbeName
 from .._base._changes import TaskFailure
+from .._desired import _firewall
+from .._desired import _types as _desired
+from .._facts._facts import Views
+from .._facts._status import HealthStatus
 from .._findings._catalogue import Code
 from .._findings._findings import Finding
-from .._node_files import _firewall
-from .._node_files import _types as _node_files
-from .._observation._facts import Views
-from .._observation._status import HealthStatus
 from ._activity import Activity
 from ._leader_log import LocalLog
 
 
-class NodeTarget(_node_files.DesiredFiles):
+class NodeTarget(_desired.DesiredFiles):
     """The desired state of a node."""
 
     # Settings that the operator requested and the node does not have yet. They justify a restart.

@@ -13,13 +13,13 @@ from .._base import _providers
 from .._base._host import Host
 from .._base._node_plan import NodePlan
 from .._base._settings import Settings
+from .._facts import _failure_detector, _status
+from .._facts._facts import Observations, Views
+from .._facts._status import HealthStatus
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation import _failure_detector, _status
-from .._observation._facts import Observations, Views
-from .._observation._status import HealthStatus
-from .._plan import _voter_change
-from .._plan._types import ClusterPlan
+from .._topology import _voter_change
+from .._topology._types import ClusterPlan
 from . import _activity, _cluster_state, _leader_log
 from ._activity import Activity
 from ._leader_log import LeaderLog

@@ -11,8 +11,8 @@ import typing as t
 
 from ...module_utils._cluster.view import epoch_seconds
 from .._findings._catalogue import CAUSES, OUTAGE_SYMPTOMS
+from .._records._types import Report
 from .._report import _history, _resolution, _symptoms
-from .._report._types import Report
 from .._report.record import _checks, _durations, _hours, _record
 from .._report.record._record import Check
 from .chat import _alert_state, _markup

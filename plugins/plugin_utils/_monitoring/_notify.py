@@ -11,8 +11,8 @@ import time
 import typing as t
 
 from ...module_utils._node import files
+from .._records._types import Report
 from .._report import _reports_directory, _snapshot
-from .._report._types import Report
 from . import _alerts, _startup_alert, _webhook
 from .chat._terminal import Terminal
 

@@ -12,8 +12,8 @@ import tempfile
 import typing as t
 
 from ...module_utils._ringrift.launch import TRIAL_RESULT_VARIABLE
+from .._records._types import Report
 from .._report import _headline, _snapshot
-from .._report._types import Report
 from ._notify import NotificationOutcome
 from ._schedule import LOG, Controller
 

@@ -9,9 +9,9 @@ from .._base import _text
 from .._base._command import NO_COMMAND, Command, PlaybookCommand
 from .._base._request import Request, option
 from .._base._settings import TASKS
+from .._records._types import Report, ReportedRun
 from . import _request, _result
 from ._report import CLUSTER, FindingGroup
-from ._types import Report, ReportedRun
 
 # Like the variables of Ansible's connection, these say where the cluster is.
 _LOCATING_SETTINGS = ("p2p_hosts_file", "p2p_reports_directory")

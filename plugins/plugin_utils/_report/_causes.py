@@ -8,9 +8,9 @@ import typing as t
 
 from .._base import _text
 from .._findings._catalogue import CATALOGUE, CAUSES, SEVERE, Trait
+from .._records._types import ClusterSnapshot, ReportedFinding
 from . import _headline, _layout, _node_table, _report, _snapshot, _symptoms
 from ._report import FindingGroup
-from ._types import ClusterSnapshot, ReportedFinding
 
 # Critical and high findings are always printed. The report has any others beyond this many blocks.
 MAX_BLOCKS = 8

@@ -8,9 +8,9 @@ from ...module_utils._service.operation import UNTRACKED_TRAINING
 from .._base import _text
 from .._base._changes import CONTROLLER
 from .._findings._catalogue import CATALOGUE, RepairKind
+from .._records._types import Report
 from . import _console, _history
 from ._report import changes_of
-from ._types import Report
 
 # New files are described by the causes that they fix, and otherwise as a change of the startup.
 NEW_FILES, PROTECTED = "changed the startup of", "added recovery from crashes and hangs to"

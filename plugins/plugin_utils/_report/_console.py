@@ -8,9 +8,9 @@ import typing as t
 from ...module_utils._service.operation import STEPS_BEFORE_CHANGE
 from .._base import _text
 from .._base._task_results import RestartResult
+from .._records._run_types import RunPlan, canaries
+from .._records._types import ClusterSnapshot
 from . import _report, _snapshot
-from ._run_types import RunPlan, canaries
-from ._types import ClusterSnapshot
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all of them.
 MAX_LINES = 8

@@ -10,7 +10,7 @@ import typing as t
 from ...module_utils._observation.evidence_limits import MAX_EVIDENCE_BYTES, MAX_MISSING_PARTS
 from .._base import _archive, _changes, _text
 from .._base._task_results import ArchiveResult
-from ._types import SavedEvidence
+from .._records._types import SavedEvidence
 
 # A subfolder of the run's report.
 FOLDER = "evidence"

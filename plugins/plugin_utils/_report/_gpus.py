@@ -5,7 +5,7 @@
 
 from .._base import _text
 from .._diagnosis._types import GpuCount
-from ._types import ClusterSnapshot
+from .._records._types import ClusterSnapshot
 
 # The longest list of idle nodes.
 MAX_NAMES = 50

@@ -12,8 +12,8 @@ import typing as t
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings._catalogue import SEVERE
+from .._records._types import ClusterSnapshot, Report
 from . import _report, _snapshot, _verdict
-from ._types import ClusterSnapshot, Report
 
 
 class Rank(enum.IntEnum):

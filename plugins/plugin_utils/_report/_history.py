@@ -10,11 +10,11 @@ import typing as t
 
 from .._base._settings import MuteSetting
 from .._diagnosis import _activity
+from .._facts import _validation
 from .._findings import _findings
 from .._findings._catalogue import SEVERE, SEVERITIES, Severity
-from .._observation import _validation
+from .._records._types import ClusterSnapshot, FindingHistory, FindingRecord, MutedAt, PastCheck, ReportedFinding
 from ._mutes import covers, end_date
-from ._types import ClusterSnapshot, FindingHistory, FindingRecord, MutedAt, PastCheck, ReportedFinding
 
 # The maximum length of the trend, and the maximum number of findings in the history. Resolved ones are dropped first.
 MAX_RUNS = 30

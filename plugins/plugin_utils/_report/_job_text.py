@@ -7,8 +7,8 @@ import collections
 import typing as t
 
 from .._base import _text
+from .._records._job_types import HarmedJob, JobAtRisk, ReportedJobs, TrainingRisk
 from . import _console
-from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, TrainingRisk
 
 Jobs = t.Sequence[HarmedJob | JobAtRisk]
 # The words for one job of each kind, and for several. The most valuable kinds come first.

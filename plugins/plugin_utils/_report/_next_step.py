@@ -15,11 +15,11 @@ from .._base._command import PlaybookCommand
 from .._base._request import Request
 from .._base._settings import TASKS
 from .._findings._catalogue import DIAGNOSE, PROTECT, RESTART_NODE, STABILIZE
+from .._records._types import Report, SetupStep
 from . import _advice, _request
 from ._advice import NextStep, for_group
 from ._report import FindingGroup
 from ._run_end import RunEnd
-from ._types import Report, SetupStep
 
 
 class Step(t.NamedTuple):

@@ -5,8 +5,8 @@
 
 from .._base import _text
 from .._findings._catalogue import Trait
+from .._records._types import ClusterSnapshot, Coverage, NodeSummary
 from . import _history, _layout, _resolution, _snapshot
-from ._types import ClusterSnapshot, Coverage, NodeSummary
 
 HEADER = ("NODE", "ROLE", "STATE", "UP FOR", "JOBS", "GPU", "DISK", "CODE")
 # In a larger cluster, only the nodes that need attention are listed.

@@ -7,9 +7,9 @@ import typing as t
 
 from .._findings import _catalogue
 from .._findings._catalogue import SEVERE, Cause, Code, Trait
+from .._records._types import Report
 from ._report import FindingGroup, grouped, has_work
 from ._snapshot import quorum_status
-from ._types import Report
 from ._verdict import STANDING_RISKS
 
 # Repairs that need no node to be configured or restarted.

@@ -16,9 +16,9 @@ from .._base._request import Playbook, Request
 from .._base._settings import TASKS
 from .._diagnosis.leader import _revision
 from .._diagnosis.node import _protection
-from .._observation import _facts
+from .._facts import _facts
+from .._records._types import OpenTask, Report, ReportedRun
 from . import _request, _verdict
-from ._types import OpenTask, Report, ReportedRun
 
 # These decide which code and files a node has, so the later one counts.
 _CHOOSE_FILES: tuple[Playbook, ...] = ("update", "rollback", "uninstall")

@@ -20,6 +20,7 @@ import markupsafe
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings import _catalogue
+from .._records._types import NodeSummary, Report, ReportedRestart, SavedPlan
 from . import (
     _causes,
     _change_text,
@@ -37,7 +38,6 @@ from . import (
     _snapshot,
     _verdict,
 )
-from ._types import NodeSummary, Report, ReportedRestart, SavedPlan
 from .record import _last_day, _week
 
 # In larger clusters, the reachability matrix shows providers instead of nodes.

@@ -14,12 +14,12 @@ from ...module_utils._observation.schema import HostsFile, Observation
 from .._base import _text
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
+from .._desired import _rendering
 from .._findings._findings import Finding
-from .._node_files import _rendering
-from .._plan import _wave_order
+from .._records._run_types import RunPlan, RunSetup, canaries, keeps_planned_order, skipped_at_once
+from .._records._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
+from .._topology import _wave_order
 from . import _console, _preconditions
-from ._run_types import RunPlan, RunSetup, canaries, keeps_planned_order, skipped_at_once
-from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
 NEW_PLAN_ADVICE = "make a new one with `ansible-playbook ringrift.p2p.plan`, or with `--check` in place of p2p_plan"
 # How long a restart takes a node out of the cluster, measured with RingRift's orchestrator.

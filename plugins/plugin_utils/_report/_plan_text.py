@@ -12,12 +12,12 @@ from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
 from .._diagnosis.node import _config_drift
-from .._observation import _features
-from .._observation._facts import Observations, has_code
-from .._plan import _raft
+from .._facts import _features
+from .._facts._facts import Observations, has_code
+from .._records._run_types import RunPlan, RunSetup, canaries, skipped_at_once
+from .._records._types import PlannedWave, SavedPlan
+from .._topology import _raft
 from . import _console, _job_text, _plan_file, _request
-from ._run_types import RunPlan, RunSetup, canaries, skipped_at_once
-from ._types import PlannedWave, SavedPlan
 
 
 def describe_tolerance(plan: SavedPlan) -> str:

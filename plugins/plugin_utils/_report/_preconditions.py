@@ -14,10 +14,10 @@ from ...module_utils._service.operation import plan_stop_and_start
 from .._base import _text
 from .._base._task_results import ObserveResult, observation_of
 from .._hosts_file import _hosts_edit, _values
+from .._records._job_types import ResultKind
+from .._records._run_types import NodeWork, RunPlan
+from .._records._types import Preconditions
 from . import _console
-from ._job_types import ResultKind
-from ._run_types import NodeWork, RunPlan
-from ._types import Preconditions
 
 # How many digits of a commit or release are shown.
 DIGEST_LENGTH = 12

@@ -5,7 +5,7 @@
 
 from ...module_utils._observation.schema import ProbeName
 from .._base import _text
-from ._types import ClusterSnapshot
+from .._records._types import ClusterSnapshot
 
 # These probes show whether the keeper runs the orchestrator.
 KEEPER_PROBES: set[ProbeName] = {"processes", "service", "starts"}

@@ -16,14 +16,12 @@ from .._base._host import HostSummary
 from .._base._settings import MuteSetting
 from .._base._task_results import RestartResult
 from .._diagnosis._types import DiagnosisSummary
+from .._facts._facts import Observations
 from .._findings import _findings
 from .._findings._catalogue import Cause, Code, Severity, Stage
 from .._findings._findings import Finding
-from .._observation._facts import Observations
-from .._plan import _reachability
-from . import _gpus, _history, _protection, _resolution, _result, _snapshot, _verdict
-from ._run_types import ClusterSummary, PlanSummary, RestartRecord
-from ._types import (
+from .._records._run_types import ClusterSummary, PlanSummary, RestartRecord
+from .._records._types import (
     REPORT_SCHEMA,
     ClusterMap,
     ClusterSnapshot,
@@ -38,6 +36,8 @@ from ._types import (
     SavedEvidence,
     TrendPoint,
 )
+from .._topology import _reachability
+from . import _gpus, _history, _protection, _resolution, _result, _snapshot, _verdict
 from .record import _checks, _record
 
 # The placeholder for the node of a finding that is about the whole cluster.

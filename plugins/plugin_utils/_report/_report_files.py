@@ -15,8 +15,16 @@ from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
 from .._findings._catalogue import Trait
+from .._records._types import (
+    ClusterSnapshot,
+    EarlierReport,
+    HostsFileBackup,
+    Report,
+    ReportedFinding,
+    ReportedRun,
+    SavedPlan,
+)
 from . import _headline, _history, _next_step, _page, _report, _request, _result, _screen, _verdict
-from ._types import ClusterSnapshot, EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
 from .record import _record
 
 # How many folders to try, because the newest ones may belong to unfinished runs.

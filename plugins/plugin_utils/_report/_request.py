@@ -8,7 +8,7 @@ import shlex
 
 from .._base import _text
 from .._base._request import COMMAND_PREFIX, PLAYBOOKS, Playbook, Request
-from ._types import PreviousCode, ReportedRun
+from .._records._types import PreviousCode, ReportedRun
 
 # `next` offers a wait of this length. RingRift kills a training after four hours, but another one may overlap it.
 LONG_WAIT = "6h"

@@ -13,8 +13,8 @@ import typing as t
 from .._base import _providers
 from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, RETIRED_CAUSES, SEVERE, Code, Trait
 from .._findings._work import OUTCOME_OF
+from .._records._types import ClusterSnapshot, Report
 from . import _history, _snapshot
-from ._types import ClusterSnapshot, Report
 
 # Alerts that are not findings: quorum is lost, no node could be reached, the check could not run.
 QUORUM_LOST, NO_NODE_REACHED, CHECK_FAILED = "NO_MAJORITY", "NO_NODE", "NO_LOOK"

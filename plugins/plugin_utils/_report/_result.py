@@ -5,8 +5,8 @@
 
 from .._base import _text
 from .._base._settings import TASKS
+from .._records._types import Goal, Progress, RemainingReason, Report, ResultStatus
 from . import _request, _snapshot
-from ._types import Goal, Progress, RemainingReason, Report, ResultStatus
 
 # Such nodes need no action, only time.
 WAITING: tuple[RemainingReason, ...] = ("jobs", "held")

@@ -10,12 +10,12 @@ from .._base._command import PlaybookCommand
 from .._base._request import Playbook, Request
 from .._base._settings import TASKS
 from .._findings._catalogue import SEVERE
+from .._records._types import OpenTask, RemainingReason, Report
 from . import _advice, _open_tasks, _request, _result, _verdict
 from ._advice import NextStep
 from ._open_findings import OpenFindings, is_standing
 from ._report import FindingGroup
 from ._snapshot import checked_none, missing_nodes
-from ._types import OpenTask, RemainingReason, Report
 
 
 class RunEnd:

@@ -10,6 +10,7 @@ import typing as t
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._diagnosis._types import DiagnosisSummary
+from .._records._types import ClusterSnapshot, Coverage, Report, ReportedRun
 from . import (
     _advice,
     _causes,
@@ -29,7 +30,6 @@ from . import (
     _snapshot,
     _verdict,
 )
-from ._types import ClusterSnapshot, Coverage, Report, ReportedRun
 from .record import _last_day
 
 # Beside the causes, the table of nodes is only printed if both together have at most this many lines.

@@ -5,8 +5,8 @@
 
 import typing as t
 
-from .._observation._status import HealthStatus
-from ._types import ClusterSnapshot, NodeSummary
+from .._facts._status import HealthStatus
+from .._records._types import ClusterSnapshot, NodeSummary
 
 
 def quorum_status(snapshot: ClusterSnapshot) -> HealthStatus:

@@ -6,8 +6,8 @@
 import typing as t
 
 from .._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
+from .._records._types import ClusterSnapshot, ReportedFinding
 from . import _history
-from ._types import ClusterSnapshot, ReportedFinding
 
 FindingsByNode = dict[str | None, list[ReportedFinding]]
 

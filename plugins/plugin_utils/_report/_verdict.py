@@ -11,8 +11,16 @@ import typing as t
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings._catalogue import OUTAGE_SYMPTOMS, Code, Trait
+from .._records._types import (
+    ClusterSnapshot,
+    Coverage,
+    FindingHistory,
+    Report,
+    ReportedFinding,
+    UncheckedReason,
+    Verdict,
+)
 from . import _gpus, _history, _resolution, _snapshot
-from ._types import ClusterSnapshot, Coverage, FindingHistory, Report, ReportedFinding, UncheckedReason, Verdict
 from .record import _last_day, _record
 
 # The most nodes, and the most findings, that a sentence lists.

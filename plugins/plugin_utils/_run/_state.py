@@ -26,8 +26,8 @@ from .._base._task_results import (
     RestartResult,
     TaskResult,
 )
-from .._report._run_types import ModelFetch, RunPlan, RunSetup
-from .._report._types import Remaining
+from .._records._run_types import ModelFetch, RunPlan, RunSetup
+from .._records._types import Remaining
 from ._types import Confirmation, FollowUpChecks, HeldLeases, MacResult, MacTurn, NodeWait, SetupResult, Wave
 
 _Variables = t.Mapping[str, t.Any]

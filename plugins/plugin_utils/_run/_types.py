@@ -1,13 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types that the stages of a run pass to each other; see also `_report._run_types`. Times are epoch seconds."""
+"""The types that the stages of a run pass to each other; see also `_records._run_types`. Times are epoch seconds."""
 
 import typing as t
 
 from .._base._task_results import TaskResult
-from .._report._run_types import MacObstacle, MacPlan
-from .._report._types import Remaining, SetupStep
+from .._records._run_types import MacObstacle, MacPlan
+from .._records._types import Remaining, SetupStep
 
 
 class HeartbeatWait(t.TypedDict):

@@ -22,8 +22,8 @@ import functools
 import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import guard, lease
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change, _wave_order
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _facts
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _voter_change, _wave_order
 from ansible_collections.ringrift.p2p.tests.support import partial
 
 WINDOW = 6.0

@@ -35,7 +35,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch, layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon, manual_trial, voters
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _open_ports
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Cordon, Job, WorkLoop

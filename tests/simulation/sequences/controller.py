@@ -35,11 +35,11 @@ from ansible_collections.ringrift.p2p.plugins.action import node_info, restart_l
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_action
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._settings import TASKS
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedulers
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _later_runs
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags, _task_context
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_mac
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags, _task_context
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _later_runs
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC, NODES, replaced
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NotSimulated
 

@@ -23,7 +23,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[2] / "playbooks" / "collections"))
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 
 NOBODY = 65534
 SERVICE_USER = 12345

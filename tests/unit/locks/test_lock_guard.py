@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._locks import cleaning, content
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor, acting_as
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 
 
 @pytest.fixture

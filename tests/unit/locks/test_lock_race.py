@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._locks import content
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 
 pytestmark = pytest.mark.slow
 

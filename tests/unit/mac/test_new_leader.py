@@ -8,8 +8,8 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _controller, _inputs
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_agents, _local_mac, _new_leader
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _controller, _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import ADDRESS
 

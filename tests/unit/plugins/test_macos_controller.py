@@ -14,7 +14,7 @@ import sys
 import tarfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _source_tree
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _source_tree
 from ansible_collections.ringrift.p2p.tests.support.ansible_run import COLLECTIONS
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 

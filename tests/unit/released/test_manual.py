@@ -13,8 +13,8 @@ import pytest
 from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.splitter import parse_kv
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags, _typed_variables
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags, _typed_variables
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 from ansible_collections.ringrift.p2p.tools.pages import commands

@@ -25,15 +25,15 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import reque
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts, _notify, _schedule, _webhook
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._records import _types
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _history,
     _plan_file,
     _report_files,
-    _types,
     _unfinished_runs,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _unfinished_rollback
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _task_memory
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _unfinished_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _task_memory
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.fixtures.released import stored as released
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since

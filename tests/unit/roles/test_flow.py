@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import managed_files
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import RunningOrchestrator
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _drop_in
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _drop_in
 from ansible_collections.ringrift.p2p.tests.support import healthy, recorded_runs
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 

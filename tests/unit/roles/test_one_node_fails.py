@@ -11,7 +11,7 @@ import json
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Protection
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths
 from ansible_collections.ringrift.p2p.tests.support import checkout_updates, healthy
 from ansible_collections.ringrift.p2p.tests.support import untouched_cluster as original_startup
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _preparation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _preparation
 from ansible_collections.ringrift.p2p.tests.support import acts
 from ansible_collections.ringrift.p2p.tests.support.stage_runs import REPAIR, REPLACED, Stages, judged, scene
 

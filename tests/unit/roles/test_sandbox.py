@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery, watchdog_detection
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _drop_in, _node_code, _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _drop_in, _node_code, _paths
 from ansible_collections.ringrift.p2p.tests.support.desired_nodes import CASES, content, files, made
 from ansible_collections.ringrift.p2p.tests.support.host_tree import shown_unit
 

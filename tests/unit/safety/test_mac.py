@@ -13,7 +13,7 @@ import pytest
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _evaluation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _evaluation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac

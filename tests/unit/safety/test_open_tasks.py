@@ -17,7 +17,7 @@ if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _open_tasks
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _preparation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _preparation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation

@@ -11,7 +11,7 @@ import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _open_tasks
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _leader_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)

@@ -15,7 +15,7 @@ if os.geteuid() != 0:
 
 from ansible.utils.display import Display
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import busy_request
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _node_action
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.calls import _node_action
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import jobs, steps
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC, NODES, VOTERS, WORKERS
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run

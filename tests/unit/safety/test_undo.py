@@ -74,7 +74,7 @@ def test_a_node_that_a_rollback_skips_stays_as_it_was_and_follows_later(operator
     operator.start_selfplay()
     if not is_expected:
         monkeypatch.setattr(
-            f"{simulation.controller.PLUGINS}.plugin_utils._run.execute._restart_node.NodeRestart._becomes_free",
+            f"{simulation.controller.PLUGINS}.plugin_utils._run.work._restart_node.NodeRestart._becomes_free",
             lambda *_: True,
         )
     machine, before = operator.cluster.machines[busy], operator.configuration()[busy]

@@ -7,7 +7,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import CommandResult
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.systemd import Systemd
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import invocation, unit_commands
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _drop_in
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _drop_in
 from ansible_collections.ringrift.p2p.tests.support import desired_nodes
 
 KILL = "/bin/sh -c 'pkill -9 -f \"selfplay|gumbel\" || true'"

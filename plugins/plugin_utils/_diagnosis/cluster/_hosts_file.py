@@ -7,12 +7,12 @@ import typing as t
 
 from ....module_utils._observation.schema import HostsFile, Observation
 from ..._base import _text
+from ..._facts import _failure_detector
+from ..._facts._facts import Observations, has_code
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings
 from ..._hosts_file._types import Cluster
-from ..._observation import _failure_detector
-from ..._observation._facts import Observations, has_code
 from .._view import ClusterView
 
 # A file only counts as newer by more than this many seconds, because the clocks of nodes and controller differ.

@@ -7,11 +7,11 @@ All functions are pure.
 """
 
 from ..._base import _text
+from ..._facts import _services
+from ..._facts._facts import has_code, reported_node_id
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _services
-from ..._observation._facts import has_code, reported_node_id
-from ..._plan import _reachability
+from ..._topology import _reachability
 from .._view import ClusterView, NodeView, for_each_node
 
 MAX_UNLISTED_SHOWN = 12

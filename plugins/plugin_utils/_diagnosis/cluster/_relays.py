@@ -10,11 +10,11 @@ import typing as t
 
 from ....module_utils._node import address
 from ....module_utils._observation.schema import Observation
+from ..._desired import _firewall
+from ..._facts import _failure_detector
+from ..._facts._facts import process_age
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._node_files import _firewall
-from ..._observation import _failure_detector
-from ..._observation._facts import process_age
 from .. import _repairs
 from .._view import ClusterView, NodeView, for_each_node
 

@@ -13,8 +13,8 @@ from ..._base._node_plan import NodeClass
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._plan import _reachability, _retired_seeds
-from ..._plan._seeds import MAX_SEEDS
+from ..._topology import _reachability, _retired_seeds
+from ..._topology._seeds import MAX_SEEDS
 from .. import _repairs
 from .._view import ClusterView, NodeView, for_each_node
 

@@ -10,9 +10,9 @@ import typing as t
 
 from ....module_utils._cluster import guard
 from ..._base import _text
+from ..._facts import _facts
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
-from ..._observation import _facts
 from .. import _commands
 from .._view import ClusterView
 from ..node import _protection

@@ -10,10 +10,10 @@ from ....module_utils._ringrift.launch import TOKEN_VARIABLE
 from ....module_utils._ringrift.layout import DOTENV_FILES
 from ..._base import _text
 from ..._base._command import Command
+from ..._facts._facts import Observations, has_code
+from ..._facts._tokens import NO_TOKEN, tokens_in_use, with_likely_values
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation._facts import Observations, has_code
-from ..._observation._tokens import NO_TOKEN, tokens_in_use, with_likely_values
 from .._view import ClusterView
 
 STARTUP_FOLDERS = ("/etc", "/var/spool/cron")

@@ -15,14 +15,14 @@ from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import VOTERS_VARIABLE
 from ..._base import _text
 from ..._base._command import Command
+from ..._facts import _failure_detector
+from ..._facts._facts import UPSTREAM_MIN_VOTERS, has_code, reported_voters
 from ..._findings import _catalogue, _findings
 from ..._findings._advice import ObstacleName
 from ..._findings._catalogue import Cause, Trait
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._observation import _failure_detector
-from ..._observation._facts import UPSTREAM_MIN_VOTERS, has_code, reported_voters
-from ..._plan import _voter_change
+from ..._topology import _voter_change
 from .._view import ClusterView, NodeView, for_each_node
 from . import _stuck_voters
 

@@ -13,13 +13,8 @@ from ....module_utils._cluster.view import ClusterState, View
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
 from ....module_utils._ringrift.log import LEAD_CLEARED
 from ..._base import _text
-from ..._findings import _findings
-from ..._findings._advice import ObstacleName
-from ..._findings._catalogue import Cause, Trait
-from ..._findings._findings import Finding
-from ..._hosts_file._types import Cluster
-from ..._observation import _presence
-from ..._observation._facts import (
+from ..._facts import _presence
+from ..._facts._facts import (
     Observations,
     coordinator_settings,
     has_code,
@@ -27,8 +22,13 @@ from ..._observation._facts import (
     is_from_dotenv,
     unknown_preferred_leader,
 )
-from ..._plan import _leader_succession, _raft
-from ..._plan._types import ClusterPlan
+from ..._findings import _findings
+from ..._findings._advice import ObstacleName
+from ..._findings._catalogue import Cause, Trait
+from ..._findings._findings import Finding
+from ..._hosts_file._types import Cluster
+from ..._topology import _leader_succession, _raft
+from ..._topology._types import ClusterPlan
 from .. import _cluster_state, _commands, _mac_commands, _repairs
 from .._view import ClusterView, NodeView, for_each_node
 from ..work import _logs

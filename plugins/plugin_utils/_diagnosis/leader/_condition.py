@@ -9,10 +9,10 @@ import typing as t
 from ....module_utils._cluster import api
 from ....module_utils._cluster.self_report import SelfReport
 from ..._base import _text
+from ..._facts import _facts, _failure_detector, _presence
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation import _facts, _failure_detector, _presence
 from .._view import ClusterView
 from ..node import _crashes, _machine, _protection
 

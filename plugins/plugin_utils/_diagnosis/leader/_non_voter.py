@@ -6,7 +6,7 @@
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings
-from ..._plan import _voter_change
+from ..._topology import _voter_change
 from .._view import ClusterView
 
 # With fewer voters, the leader's death would leave too few others to restart one for a repair.

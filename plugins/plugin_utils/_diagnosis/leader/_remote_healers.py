@@ -8,10 +8,10 @@ import typing as t
 from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import HEALER_SWITCHES
 from ....module_utils._starts.environment_files import is_true
+from ..._facts._facts import coordinator_settings, has_code
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import coordinator_settings, has_code
 from .. import _mac_commands
 from .._view import ClusterView
 

@@ -12,12 +12,12 @@ import re
 import typing as t
 
 from ..._base._command import Command
+from ..._facts import _presence, _services, _version_text
+from ..._facts._facts import has_code
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._observation import _presence, _services, _version_text
-from ..._observation._facts import has_code
 from .. import _mac_commands
 from .._view import ClusterView
 

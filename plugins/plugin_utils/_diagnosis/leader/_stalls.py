@@ -9,10 +9,10 @@ import typing as t
 from ....module_utils._cluster.stall_watch import STALL_SECONDS
 from ..._base import _text
 from ..._base._settings import Settings
+from ..._facts import _presence
+from ..._facts._facts import Observations
 from ..._findings import _findings
 from ..._findings._findings import Finding, ReportedStall
-from ..._observation import _presence
-from ..._observation._facts import Observations
 from .. import _mac_commands
 from .._activity import LeadersDelay
 from .._leader_log import LeaderLog

@@ -5,13 +5,13 @@
 
 from ....module_utils._starts.invocation import DEFAULT_PORT
 from ..._base._command import Command
+from ..._facts import _facts, _presence, _tokens
+from ..._facts._presence import Presence
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._observation import _facts, _presence, _tokens
-from ..._observation._presence import Presence
-from ..._plan import _leader_succession
+from ..._topology import _leader_succession
 from .. import _mac_commands
 from .._leader_log import LeaderLog
 from .._view import ClusterView

@@ -9,10 +9,10 @@ from ....module_utils._node.files import FileState
 from ....module_utils._node.firewall import MEMBERS_FILE
 from ....module_utils._observation.schema import HostsFile, Observation
 from ....module_utils._ringrift.layout import HOSTS_FILE
+from ..._desired import _paths
+from ..._facts._facts import file_digest, file_mode, has_code
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._node_files import _paths
-from ..._observation._facts import file_digest, file_mode, has_code
 from .._types import NodeTarget
 from .._view import NodeView, for_each_node
 from ._checkout import describe_stale_files

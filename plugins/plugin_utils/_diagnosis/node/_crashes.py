@@ -13,11 +13,11 @@ from ....module_utils._service.manager import exit_reasons, last_exception
 from ....module_utils._service.service_status import Service
 from ..._base import _text
 from ..._base._command import Command
+from ..._facts import _failure_detector
+from ..._facts._facts import RESTART_SECONDS, orchestrator_processes, process_age, responds
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation import _failure_detector
-from ..._observation._facts import RESTART_SECONDS, orchestrator_processes, process_age, responds
 from .. import _commands
 from .._view import NodeView, for_each_node
 

@@ -6,10 +6,10 @@
 import typing as t
 
 from ....module_utils._cluster import api
+from ..._facts._facts import NOT_REPORTED, health_route_fails
 from ..._findings import _findings
 from ..._findings._catalogue import Cause, Trait
 from ..._findings._findings import Finding
-from ..._observation._facts import NOT_REPORTED, health_route_fails
 from .._view import ClusterView, NodeView, for_each_node
 
 

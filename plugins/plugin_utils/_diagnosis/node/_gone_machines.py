@@ -8,12 +8,12 @@ All functions are pure.
 
 import typing as t
 
+from ..._facts._facts import Views, has_heartbeat
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._hosts_file import _hosts_edit, _yaml_tree
 from ..._hosts_file._hosts_edit import Edits
 from ..._hosts_file._yaml_tree import Scalar
-from ..._observation._facts import Views, has_heartbeat
 from .._view import ClusterView
 
 TERMINATED: dict[_hosts_edit.EditedKey, Scalar] = {"status": "terminated"}

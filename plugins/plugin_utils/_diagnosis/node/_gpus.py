@@ -12,10 +12,10 @@ import typing as t
 
 from ....module_utils._observation.schema import Gpu, Gpus, Observation
 from ..._base._host import Host
+from ..._facts import _services
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation import _services
 from .._types import GpuCount
 from .._view import NodeView, for_each_node
 from . import _torch

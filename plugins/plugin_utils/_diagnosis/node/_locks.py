@@ -8,10 +8,10 @@ All functions are pure.
 
 import typing as t
 
+from ..._facts._facts import responds
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import responds
 from .._view import NodeView, for_each_node
 from . import _crashes
 

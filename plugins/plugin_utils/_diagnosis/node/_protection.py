@@ -12,10 +12,10 @@ from ....module_utils._node import maintenance
 from ....module_utils._observation.schema import Hang, Observation
 from ....module_utils._service import keeper_state
 from ..._base import _text
+from ..._desired import _paths
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._node_files import _paths
 from .. import _commands
 from .._view import NodeView, for_each_node
 from . import _stalls

@@ -13,17 +13,10 @@ from ....module_utils._generation.managed_files import COMMAND_FILE
 from ....module_utils._observation.schema import Observation, StartMechanism
 from ....module_utils._starts.mechanisms import MechanismKind
 from ..._base._command import Command
+from ..._facts import _failure_detector
+from ..._facts._facts import has_code, orchestrator_processes, process_age, reported_node_id, responds, was_stopped
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _failure_detector
-from ..._observation._facts import (
-    has_code,
-    orchestrator_processes,
-    process_age,
-    reported_node_id,
-    responds,
-    was_stopped,
-)
 from .. import _commands
 from .._view import NodeView, for_each_node
 from . import _crashes

@@ -10,12 +10,9 @@ import typing as t
 
 from ....module_utils._node import maintenance as maintenance_file
 from ....module_utils._observation.schema import Observation
-from ..._findings import _findings
-from ..._findings._catalogue import Cause, Trait
-from ..._findings._findings import Finding
-from ..._node_files import _paths
-from ..._observation import _failure_detector
-from ..._observation._facts import (
+from ..._desired import _paths
+from ..._facts import _failure_detector
+from ..._facts._facts import (
     Observations,
     has_embedded,
     has_file,
@@ -25,6 +22,9 @@ from ..._observation._facts import (
     responds,
     was_stopped,
 )
+from ..._findings import _findings
+from ..._findings._catalogue import Cause, Trait
+from ..._findings._findings import Finding
 from .. import _commands
 from .._view import ClusterView
 from . import _protection

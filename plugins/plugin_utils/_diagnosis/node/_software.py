@@ -8,9 +8,9 @@ import typing as t
 from ....module_utils._observation.schema import Modes
 from ....module_utils._starts.environment_files import is_true
 from ..._base._command import Command
+from ..._facts._facts import responds
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation._facts import responds
 from .. import _commands
 from .._view import NodeView, for_each_node
 

@@ -13,11 +13,11 @@ from ....module_utils._cluster.stall_watch import STALL_SECONDS
 from ....module_utils._observation.schema import Observation, Stall
 from ..._base import _text
 from ..._base._settings import Settings
+from ..._facts import _facts
+from ..._facts._facts import Observations
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding, ReportedStall
-from ..._observation import _facts
-from ..._observation._facts import Observations
 from .. import _commands
 from .._activity import LeadersDelay
 from .._view import NodeView, for_each_node

@@ -19,7 +19,7 @@ from ..._base._host import Host
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._plan._tailscale_addresses import ADDRESS_KEY
+from ..._topology._tailscale_addresses import ADDRESS_KEY
 from .._view import ClusterView, NodeView, for_each_node
 
 #: An expiring Tailscale key is reported this long in advance.

@@ -8,10 +8,10 @@ import typing as t
 
 from ....module_utils._observation.schema import Gpu, Observation
 from ....module_utils._release import pytorch
+from ..._facts._facts import has_code
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import has_code
 from .. import _commands
 
 # A build from source, such as `2.5.0a0+872d972`, supports whichever GPU architectures its builder chose.

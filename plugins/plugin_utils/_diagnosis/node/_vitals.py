@@ -8,7 +8,7 @@ import collections
 from ....module_utils._node.training_services import ServiceRole
 from ....module_utils._observation.schema import Observation, WorkFolder
 from ....module_utils._service.busy import JobKind
-from ..._observation import _facts, _services
+from ..._facts import _facts, _services
 from .._types import NodeVitals
 from . import _crashes
 

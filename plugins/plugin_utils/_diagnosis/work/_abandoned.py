@@ -14,9 +14,9 @@ from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.log import ROUND_TIMEOUT
 from ....module_utils._service import work_log
 from ..._base import _text
+from ..._facts import _facts, _features
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _facts, _features
 from .._activity import Abandonments, Model
 from .._view import ClusterView
 from ._workers import Work, work_of

@@ -7,9 +7,9 @@ import typing as t
 
 from ....module_utils._observation.schema import JobTime, Observation, ProbeName
 from ..._base import _text
+from ..._facts import _status
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _status
 from .. import _activity, _commands
 from .._activity import Period
 from .._view import ClusterView

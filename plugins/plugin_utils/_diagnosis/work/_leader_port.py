@@ -7,9 +7,9 @@ import typing as t
 
 from ....module_utils._node import address
 from ....module_utils._observation.schema import LeaderPort, Observation
+from ..._facts import _presence
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _presence
 from .._view import ClusterView
 from ..node import _gpus, _tailscale
 from ._workers import Work, takes_work

@@ -18,9 +18,9 @@ from ....module_utils._release.seeds import SOURCE_FOLDERS
 from ....module_utils._ringrift.log import BROKEN_HEARTBEATS
 from ..._base import _text
 from ..._base._command import Command
+from ..._facts._facts import process_age
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation._facts import process_age
 from .. import _commands
 from .._view import ClusterView, NodeView, for_each_node
 from ._workers import Work

@@ -14,10 +14,10 @@ from ....module_utils._node.model_files import COPY_PREFIX
 from ....module_utils._observation.schema import ModelFile
 from ....module_utils._ringrift.layout import CANDIDATE
 from ..._base import _text
+from ..._facts import _features
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation import _features
 from .._activity import Model, ModelState
 from .._view import ClusterView
 from . import _abandoned, _logs

@@ -10,11 +10,11 @@ from ....module_utils._cluster import api
 from ....module_utils._cluster.work_queue import ABANDONED_SECONDS, WorkType
 from ..._base import _text
 from ..._base._command import Command
+from ..._facts._facts import has_only_selfplay
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import has_only_selfplay
-from ..._plan import _reachability
+from ..._topology import _reachability
 from .. import _activity, _mac_commands
 from .._activity import LeadersList, Period
 from .._view import ClusterView

@@ -10,10 +10,10 @@ import typing as t
 
 from ....module_utils._observation.schema import Observation
 from ..._base import _text
+from ..._facts._facts import process_age
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import process_age
 from .. import _activity, _commands
 from .._activity import Period
 from .._view import ClusterView

@@ -11,7 +11,7 @@ from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._hosts_file import _gpu_roles
-from ..._plan import _leader_succession
+from ..._topology import _leader_succession
 from .._view import ClusterView
 from ._workers import can_do, work_of
 

@@ -11,9 +11,9 @@ import typing as t
 
 from ....module_utils._ringrift.launch import SELFPLAY_SWITCH, TRAINING_SWITCH, WORK_SWITCHES, is_switched_on
 from ..._base import _text
+from ..._facts import _features, _work_switches
 from ..._findings import _findings
 from ..._findings._findings import Finding
-from ..._observation import _features, _work_switches
 from .. import _mac_commands
 from .._view import ClusterView
 from ._workers import Work, can_do, disabled_work, takes_work, work_of

@@ -6,7 +6,7 @@
 import typing as t
 
 from ....module_utils._observation.schema import Observation
-from ..._observation import _facts
+from ..._facts import _facts
 from .. import _activity
 from .._activity import Activity
 from .._view import ClusterView

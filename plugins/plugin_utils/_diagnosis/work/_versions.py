@@ -7,10 +7,10 @@ import typing as t
 
 from ....module_utils._ringrift.launch import VERSION_VARIABLE
 from ..._base._command import Command
+from ..._facts import _facts, _services, _version_text
+from ..._facts._version_text import VersionText
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
-from ..._observation import _facts, _services, _version_text
-from ..._observation._version_text import VersionText
 from .. import _mac_commands
 from .._view import ClusterView
 from ._workers import Work, takes_work, work_of

@@ -10,8 +10,8 @@ from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, Wo
 from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import SELFPLAY_SWITCH, is_switched_on
 from ..._base._host import Host
-from ..._observation import _features, _running_work, _services, _version_text, _work_switches
-from ..._observation._facts import Observations, has_code, has_no_job, has_only_selfplay
+from ..._facts import _features, _running_work, _services, _version_text, _work_switches
+from ..._facts._facts import Observations, has_code, has_no_job, has_only_selfplay
 from .._view import ClusterView
 from ..node import _gpus
 

@@ -5,10 +5,10 @@
 
 import typing as t
 
+from ..._facts import _validation
 from ..._findings._catalogue import CAUSES
-from ..._observation import _validation
+from ..._records._types import PastCheck, ProblemAtCheck
 from ..._report import _history, _resolution
-from ..._report._types import PastCheck, ProblemAtCheck
 from ..._report.record import _record
 
 # Formats 1 and 2 count returns and severities. Format 1 has codes instead of causes in its keys.

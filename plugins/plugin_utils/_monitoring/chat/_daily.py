@@ -7,8 +7,8 @@ import itertools
 import typing as t
 
 from ..._base import _text
+from ..._records._types import ClusterSnapshot
 from ..._report import _resolution
-from ..._report._types import ClusterSnapshot
 from ..._report.record import _durations, _gaps, _hours, _last_day
 from ..._report.record._hours import format_hours
 from ..._report.record._record import DAY, Check

@@ -6,8 +6,8 @@
 import typing as t
 
 from ..._base import _text
+from ..._records._types import Report
 from ..._report import _console, _headline, _history, _snapshot, _symptoms
-from ..._report._types import Report
 from ..._report.record import _durations, _hours
 from ..._report.record._record import Check
 from . import _daily, _markup, _problem_text

@@ -13,10 +13,10 @@ from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import CATALOGUE, CAUSES, Trait
 from ..._findings._work import OUTCOME_OF
+from ..._records._types import Report, ReportedFinding
 from ..._report import _advice, _causes, _headline, _history, _report, _request, _resolution, _symptoms
 from ..._report._report import FindingGroup
 from ..._report._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
-from ..._report._types import Report, ReportedFinding
 from ..._report.record import _checks, _hours
 from ..._report.record._durations import Length
 from ..._report.record._record import DAY, Check

@@ -10,9 +10,17 @@ from ....module_utils._node import secrets
 from ..._base import _text
 from ..._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE, Trait
 from ..._findings._work import OUTCOME_OF
+from ..._records._types import (
+    ClusterSnapshot,
+    NodeAtCheck,
+    NodeSummary,
+    PastCheck,
+    ProblemAtCheck,
+    Report,
+    ReportedFinding,
+)
 from .. import _history, _node_table, _resolution, _snapshot, _symptoms
 from .._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
-from .._types import ClusterSnapshot, NodeAtCheck, NodeSummary, PastCheck, ProblemAtCheck, Report, ReportedFinding
 from . import _durations, _record
 from ._record import MAX_CAUSES, MAX_NAMES, UNCHECKED, UNVERIFIED, Check
 

@@ -7,8 +7,8 @@ import itertools
 import typing as t
 
 from ..._findings._catalogue import CATALOGUE, Trait
+from ..._records._types import ClusterSnapshot, ReportedFinding
 from .. import _resolution
-from .._types import ClusterSnapshot, ReportedFinding
 from . import _gaps
 from ._record import Check
 

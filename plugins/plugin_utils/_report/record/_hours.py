@@ -10,7 +10,7 @@ import itertools
 import typing as t
 
 from ..._base import _text
-from .._types import NodeAtCheck
+from ..._records._types import NodeAtCheck
 from . import _gaps
 from ._durations import HEARTBEAT_CHECKS
 from ._record import DAY, UNCHECKED, Check

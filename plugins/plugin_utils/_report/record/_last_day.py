@@ -9,7 +9,7 @@ import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds
 from ..._base import _text
-from .._types import ClusterSnapshot, PastCheck, Report
+from ..._records._types import ClusterSnapshot, PastCheck, Report
 from . import _gaps
 from ._record import DAY, MAX_CAUSES, NO_NODE, UNKNOWN
 

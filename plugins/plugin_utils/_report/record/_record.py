@@ -9,7 +9,7 @@ Each `report.json` holds a week of it. A stored check only has what has changed 
 import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds
-from .._types import FindingHistory, FindingRecord, NodeAtCheck, PastCheck, ProblemAtCheck
+from ..._records._types import FindingHistory, FindingRecord, NodeAtCheck, PastCheck, ProblemAtCheck
 
 # The checks of format 1 only list the nodes that were not connected.
 FORMAT = 2

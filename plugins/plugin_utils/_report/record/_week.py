@@ -7,7 +7,7 @@ import datetime
 import time
 import typing as t
 
-from .._types import PastCheck
+from ..._records._types import PastCheck
 from . import _hours, _record
 from ._hours import Period, State
 

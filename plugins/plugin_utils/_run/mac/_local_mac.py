@@ -18,7 +18,7 @@ from ....module_utils._service.busy import HarmedWork
 from ....module_utils._starts import invocation
 from ..._base import _resolver
 from ..._base._host import Host
-from ..._observation._version_text import DEFAULT_BRANCH as DEFAULT_BRANCH
+from ..._facts._version_text import DEFAULT_BRANCH as DEFAULT_BRANCH
 from . import _local_agents, _local_processes
 from ._local_agents import Agent
 

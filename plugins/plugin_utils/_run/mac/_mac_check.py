@@ -11,11 +11,11 @@ from ..._diagnosis import _mac_commands
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
-from ..._report._run_types import MacObstacle, RunPlan
+from ..._records._run_types import MacObstacle, RunPlan
 from .._state import RunState
-from ..evaluate import _waves
-from ..evaluate._survey import Survey
-from ..inputs import _invocation, _tags, _task_context
+from ..plan import _waves
+from ..plan._survey import Survey
+from ..request import _invocation, _tags, _task_context
 from . import _local_mac, _mac_needs, _mac_plan
 
 

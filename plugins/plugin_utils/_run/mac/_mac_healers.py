@@ -6,7 +6,7 @@
 import contextlib
 
 from ....module_utils._ringrift.launch import HEALER_SWITCHES
-from ..._report._run_types import RunPlan
+from ..._records._run_types import RunPlan
 from .._state import RunState
 from . import _local_agents, _local_mac
 from ._mac_files import Edit, plist_edit

@@ -10,8 +10,8 @@ from ....module_utils._node.address import join_host_port
 from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE
 from ..._base import _resolver
 from ..._base._host import Host
-from ..._report._run_types import RunPlan
-from ..evaluate import _update_check
+from ..._records._run_types import RunPlan
+from ..plan import _update_check
 from . import _local_mac, _mac_code
 from ._local_agents import Agent
 from ._local_mac import LocalMac

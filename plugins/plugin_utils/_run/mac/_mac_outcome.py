@@ -5,11 +5,11 @@
 
 from ..._base import _changes, _text
 from ..._base._command import RequiredStep, step_before_repeat
-from ..._report._run_types import MacObstacle, MacPlan, RunPlan
-from ..._report._types import Progress
+from ..._records._run_types import MacObstacle, MacPlan, RunPlan
+from ..._records._types import Progress
 from .._state import RunState
 from .._types import MacTurn
-from ..evaluate import _waves
+from ..plan import _waves
 from . import _mac_plan
 
 _RETRY = step_before_repeat("Fix the problems above, then run this again")

@@ -18,13 +18,13 @@ from ..._base._command import NO_COMMAND, Command, required_step, step_before_re
 from ..._base._request import Playbook
 from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
+from ..._facts import _facts, _features, _version_text
 from ..._findings import _catalogue
-from ..._observation import _facts, _features, _version_text
+from ..._records._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..._report import _job_text, _request
-from ..._report._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
-from ..evaluate import _job_risks, _run_plan
-from ..evaluate._survey import Survey
-from ..inputs import _inputs
+from ..plan import _job_risks, _run_plan
+from ..plan._survey import Survey
+from ..request import _inputs
 from ._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
 
 # `setup` and `stabilize` restart the Mac for these causes, with the reason that the plan shows.

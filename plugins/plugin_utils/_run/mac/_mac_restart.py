@@ -20,7 +20,7 @@ from ....module_utils._cluster import api
 from ....module_utils._cluster.view import Json
 from ....module_utils._node import files
 from ....module_utils._service.busy import BusyPolicy
-from ..._report._run_types import MacPlan
+from ..._records._run_types import MacPlan
 from .._types import MacResult
 from . import _local_agents, _local_mac, _local_processes, _mac_code, _mac_files, _mac_plan
 from ._local_agents import Agent

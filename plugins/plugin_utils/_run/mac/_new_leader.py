@@ -18,11 +18,11 @@ from ....module_utils._ringrift import launch, layout
 from ..._base import _launchd, _regular_file
 from ..._base._host import Host
 from ..._diagnosis import _mac_commands
+from ..._facts import _facts
 from ..._hosts_file._types import Cluster
-from ..._observation import _facts
-from ..._report._run_types import MacStart
-from ..inputs import _controller
-from ..inputs._controller import Code, Controller, LocalLeader
+from ..._records._run_types import MacStart
+from ..request import _controller
+from ..request._controller import Code, Controller, LocalLeader
 from . import _local_agents, _local_mac, _mac_code
 from ._local_agents import Agent
 from ._mac_healers import ADDED_VARIABLE

@@ -8,9 +8,9 @@ from ansible.plugins.action import ActionBase
 from ..._base._module_action import ActionResult, Variables
 from ..._report import _report_files
 from .._state import RunState
-from ..execute import _await_node, _long_wait
-from ..execute._node_action import module_caller
-from ..inputs import _task_context
+from ..calls._node_action import module_caller
+from ..request import _task_context
+from ..resume import _await_node, _long_wait
 
 
 class AwaitJobs(ActionBase):

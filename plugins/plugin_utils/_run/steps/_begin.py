@@ -14,10 +14,11 @@ from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from ..._base._request import Request
 from ..._monitoring import _schedule, _schedule_trial
+from ..._records._run_types import RunSetup
 from ..._report import _history, _report_files, _reports_directory, _unfinished_runs
-from ..._report._run_types import RunSetup
 from .._state import RunState
-from ..inputs import _inputs, _invocation, _probe_plan, _stated_request, _task_context, _variable_files
+from ..check import _probe_plan
+from ..request import _inputs, _invocation, _stated_request, _task_context, _variable_files
 
 
 class Begin(_task_context.RunAction):

@@ -19,7 +19,7 @@ from ansible.release import __version__ as ansible_version
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from ..._report import _evidence, _report_files, _support_bundle
-from ..inputs import _task_context
+from ..request import _task_context
 
 _RUN_ID = re.compile(r"[0-9][0-9A-Za-z._-]*\Z")
 _COLLECTION = pathlib.Path(__file__).resolve().parents[4]

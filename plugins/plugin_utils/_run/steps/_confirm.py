@@ -5,8 +5,8 @@
 
 from ..._base._module_action import Variables
 from .._state import RunState
-from ..execute._confirm_node import NodeConfirmation
-from ..execute._node_action import NodeAction, module_caller
+from ..calls._node_action import NodeAction, module_caller
+from ..work._confirm_node import NodeConfirmation
 
 
 class Confirm(NodeAction):

@@ -13,13 +13,13 @@ from ....module_utils._cluster import api
 from ....module_utils._node.changes import with_kinds
 from ..._base._module_action import ActionResult, Variables
 from ..._base._task_results import ModelCopy
-from ..._report._run_types import ModelFetch
+from ..._records._run_types import ModelFetch
 from .._state import RunState
-from ..execute import _model_copies, _model_transfer
-from ..execute._model_transfer import CONTROLLER, Machine, TransferFailed
-from ..execute._node_action import module_caller
-from ..inputs import _task_context
+from ..calls._node_action import module_caller
 from ..mac import _local_mac
+from ..request import _task_context
+from ..work import _model_copies, _model_transfer
+from ..work._model_transfer import CONTROLLER, Machine, TransferFailed
 
 
 class FetchModels(ActionBase):

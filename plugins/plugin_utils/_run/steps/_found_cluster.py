@@ -11,10 +11,10 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ....module_utils._node.records import empty_record
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
-from ..._report._run_types import MacPlan
+from ..._records._run_types import MacPlan
 from .._state import RunState
-from ..inputs import _controller, _task_context
 from ..mac import _mac_restart, _new_leader
+from ..request import _controller, _task_context
 from ._restart_mac import HANDOVER_STABLE_SECONDS
 
 

@@ -7,8 +7,8 @@ from ansible.plugins.action import ActionBase
 
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
-from ..evaluate import _installation
-from ..execute._node_action import module_caller
+from ..calls._node_action import module_caller
+from ..plan import _installation
 
 
 class Install(ActionBase):

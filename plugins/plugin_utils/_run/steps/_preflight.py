@@ -8,7 +8,7 @@ from ansible.errors import AnsibleActionFail
 from ..._base import _settings
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
-from ..inputs import _command_line, _invocation, _limit, _stated_request, _task_context
+from ..request import _command_line, _invocation, _limit, _stated_request, _task_context
 
 NO_CLUSTER = (
     "The inventory has no hosts of a cluster. Link your distributed_hosts.yaml to inventory/distributed_hosts.yaml "

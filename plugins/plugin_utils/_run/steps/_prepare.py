@@ -11,12 +11,12 @@ from ansible.template import Templar
 from ....module_utils._cluster import http
 from ....module_utils._generation.entries import FileEntry
 from ..._base._module_action import ActionResult, Variables
-from ..._node_files import _desired_state, _paths
-from ..._report._run_types import NodeWork
+from ..._desired import _desired_state, _paths
+from ..._records._run_types import NodeWork
 from .._state import RunState
-from ..execute._keep_house import NodeHousekeeping
-from ..execute._node_action import NodeAction, module_caller
-from ..execute._repair_node import GenerationWrite, LockRecord, NodeReadiness
+from ..calls._node_action import NodeAction, module_caller
+from ..work._keep_house import NodeHousekeeping
+from ..work._repair_node import GenerationWrite, LockRecord, NodeReadiness
 
 
 class _PreparationStep(NodeAction):

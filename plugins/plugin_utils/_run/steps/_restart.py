@@ -5,9 +5,9 @@
 
 from ..._base._module_action import Variables
 from .._state import RunState
-from ..evaluate import _node_work
-from ..execute._node_action import NodeAction, module_caller
-from ..execute._restart_node import NodeRestart, service_options
+from ..calls._node_action import NodeAction, module_caller
+from ..plan import _node_work
+from ..work._restart_node import NodeRestart, service_options
 
 
 class Restart(NodeAction):

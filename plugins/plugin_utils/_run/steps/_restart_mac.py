@@ -13,10 +13,10 @@ from ....module_utils._cluster import api
 from ....module_utils._node import hosts_digest
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
-from ..._report._run_types import MacPlan
+from ..._records._run_types import MacPlan
 from .._state import RunState
-from ..inputs import _inputs, _task_context
 from ..mac import _local_mac, _mac_restart
+from ..request import _inputs, _task_context
 
 HANDOVER_STABLE_SECONDS = 10.0
 

@@ -5,8 +5,8 @@
 
 from ..._base._module_action import Variables
 from .._state import RunState
-from ..execute._node_action import NodeAction, module_caller
-from ..execute._revert_node import NodeRevert, revert_options
+from ..calls._node_action import NodeAction, module_caller
+from ..work._revert_node import NodeRevert, revert_options
 
 
 class Revert(NodeAction):

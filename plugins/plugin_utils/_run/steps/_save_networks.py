@@ -11,12 +11,12 @@ from ....module_utils._ringrift.layout import BEST_NETWORK
 from ..._base._module_action import ActionResult, Variables
 from ..._base._network_archive import Archive
 from ..._base._task_results import ModelCopy
-from ..._observation import _services
+from ..._facts import _services
 from .._state import RunState
-from ..execute import _model_copies, _model_transfer
-from ..execute._model_transfer import CONTROLLER, Machine, TransferFailed
-from ..execute._node_action import module_caller
-from ..inputs import _task_context
+from ..calls._node_action import module_caller
+from ..request import _task_context
+from ..work import _model_copies, _model_transfer
+from ..work._model_transfer import CONTROLLER, Machine, TransferFailed
 
 
 class SaveNetworks(ActionBase):

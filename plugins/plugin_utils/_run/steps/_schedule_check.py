@@ -11,7 +11,7 @@ from ansible.errors import AnsibleActionFail
 
 from ..._base._module_action import ActionResult, Variables
 from ..._monitoring import _schedule, _schedule_trial, _schedulers, _webhook
-from ..inputs import _command_line, _invocation, _task_context
+from ..request import _command_line, _invocation, _task_context
 
 
 class ScheduleCheck(_task_context.RunAction):

@@ -10,11 +10,13 @@ from ansible.errors import AnsibleActionFail
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
-from ..evaluate import _removal
-from ..execute import _finalize, _fulfilment, _setup
-from ..execute._node_action import module_caller
-from ..inputs import _inputs, _open_ports, _task_context
+from ..calls._node_action import module_caller
+from ..check import _open_ports
 from ..mac import _mac_files, _mac_healers
+from ..plan import _removal
+from ..request import _inputs, _task_context
+from ..resume import _fulfilment
+from ..work import _finalize, _setup
 
 
 class SetUpController(_task_context.RunAction):

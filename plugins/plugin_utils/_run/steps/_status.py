@@ -9,7 +9,8 @@ from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from ..._report import _report_files
 from .._state import RunState
-from ..inputs import _command_line, _inputs, _quick_status, _task_context
+from ..check import _quick_status
+from ..request import _command_line, _inputs, _task_context
 
 
 class Status(_task_context.RunAction):

@@ -15,15 +15,16 @@ from ..._base._module_action import ActionResult, Variables
 from ..._base._settings import ReportSettings
 from ..._monitoring import _notify, _schedule_trial, _startup_alert
 from ..._monitoring._notify import NotificationOutcome
+from ..._records._run_types import RunPlan
+from ..._records._types import Report, ReportedRun, SavedPlan
 from ..._report import _evidence, _report, _report_files, _reports_directory, _result, _screen, _unfinished_runs
-from ..._report._run_types import RunPlan
-from ..._report._types import Report, ReportedRun, SavedPlan
 from .._state import RunState
-from ..evaluate import _rollback, _update_check, _update_runs, _waves
-from ..execute import _finalize, _fulfilment, _later_runs, _long_wait, _model_copies, _second_pass, _soak
-from ..execute._task_memory import TaskMemory
-from ..inputs import _command_line, _controller, _inputs, _invocation, _stated_request, _task_context
 from ..mac import _mac_outcome
+from ..plan import _rollback, _update_check, _update_runs, _waves
+from ..request import _command_line, _controller, _inputs, _invocation, _stated_request, _task_context
+from ..resume import _fulfilment, _later_runs, _long_wait
+from ..resume._task_memory import TaskMemory
+from ..work import _finalize, _model_copies, _second_pass, _soak
 
 
 class WriteReport(_task_context.ControllerAction):

@@ -13,10 +13,10 @@ import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _direct_call, _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import NodeResults
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _open_ports, _probe_plan
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 

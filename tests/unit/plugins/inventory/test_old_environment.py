@@ -22,7 +22,7 @@ import tomllib
 import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import bootstrap
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _startup_alert
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _versions
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _versions
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 HOSTS = "p2p_voters: [oak-1]\nhosts:\n  oak-1: {ssh_host: 127.0.0.1, ssh_port: 2299, provider: hetzner}\n"

@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _source_release
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _source_release
 from ansible_collections.ringrift.p2p.tests.support.ansible_run import COLLECTIONS
 
 pytestmark = pytest.mark.skipif(shutil.which("ssh") is None, reason="needs ssh")

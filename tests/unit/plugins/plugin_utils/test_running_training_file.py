@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._model_transfer import TransferFailed
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._model_transfer import TransferFailed
 from ansible_collections.ringrift.p2p.tests.support import model_machines
 
 machines = model_machines.machines

@@ -10,8 +10,8 @@ import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _role_options, _types
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _host_entry, _values
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options, _types
 
 KINDS = {"int": int, "float": float, "bool": bool, "str": str, "path": str, "list": list, "dict": dict}
 OF_RUN = {name: option for name, option in _role_options.options("p2p").items() if not option.get("no_log")}

@@ -10,7 +10,7 @@ import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _role_options
 
 
 class Vaulted:

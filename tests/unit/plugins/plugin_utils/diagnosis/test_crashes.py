@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import history
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _crashes, _locks
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts, _failure_detector
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _facts, _failure_detector
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _screen
 from ansible_collections.ringrift.p2p.tests.support import failover_cluster
 from ansible_collections.ringrift.p2p.tests.support.broken_nodes import DAY, RUN, crashing

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report, view
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _probe_plan
 from ansible_collections.ringrift.p2p.tests.support import clusters, healthy
 
 TEXT = healthy.hosts_file(7)

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _machine
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall
 from ansible_collections.ringrift.p2p.tests.support.clusters import (
     NOW,
     cluster,

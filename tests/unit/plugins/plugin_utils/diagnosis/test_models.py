@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _facts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _mutes
 from ansible_collections.ringrift.p2p.tests.support.working_cluster import HOUR, MODEL, VOTERS, WORKER, WorkingCluster
 

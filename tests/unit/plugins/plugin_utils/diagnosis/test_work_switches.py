@@ -13,7 +13,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch impo
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.log import LEAD_CLEARED
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _work_switches
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _work_switches
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, WORKER
 from ansible_collections.ringrift.p2p.tests.support.working_cluster import WorkingCluster

@@ -15,7 +15,8 @@ import hashlib
 import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from hypothesis import settings
 from hypothesis import strategies as st

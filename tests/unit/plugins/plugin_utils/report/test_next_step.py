@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _request, _verdict
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding
 

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _notify
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _report_files
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import chat
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 

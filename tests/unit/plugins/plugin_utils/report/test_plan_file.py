@@ -24,9 +24,9 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report,
     _report_files,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery, _run_plan, _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _recovery, _run_plan, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.html_pages import EVIL, Page

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _page, _report, _screen
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _run_plan
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding

@@ -23,7 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _result,
     _screen,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _run_plan
 from ansible_collections.ringrift.p2p.tests.support import partial
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding

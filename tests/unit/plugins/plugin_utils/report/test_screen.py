@@ -14,7 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CATALOGUE, CAUSES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _last_day
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _quick_status
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _quick_status
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding

@@ -18,7 +18,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _notify
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history, _report, _report_files, _verdict
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _last_day
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _quick_status
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _quick_status
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.simulation.monitored_cluster import (
     HOUR,
     INTERVAL,

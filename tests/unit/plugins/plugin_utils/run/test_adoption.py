@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import original_command
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths
 from ansible_collections.ringrift.p2p.tests.support import healthy, protected_cluster
 from ansible_collections.ringrift.p2p.tests.support import untouched_cluster as own
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome, OutcomeStatus
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._confirm_node import NodeConfirmation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._confirm_node import NodeConfirmation
 from ansible_collections.ringrift.p2p.tests.support import acts
 
 UP = {"running": True, "responds": True}

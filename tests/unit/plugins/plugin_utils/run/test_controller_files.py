@@ -11,7 +11,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _regular
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _request
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _stated_request, _variable_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _stated_request, _variable_files
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 
 PAUSE, MAINTENANCE = "p2p_paused: moving the data\n", "p2p_maintenance: true\n"

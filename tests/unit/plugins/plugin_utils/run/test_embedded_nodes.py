@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _result
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import FIRST_CHECK
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _uninstall_text, _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _restart_node
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _typed_variables
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _uninstall_text, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _typed_variables
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _restart_node
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, report_cases
 
 TEXT = healthy.hosts_file(3, voters=3)

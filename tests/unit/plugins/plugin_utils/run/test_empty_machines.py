@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _checkout_update, _node_settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _checkout_update, _node_settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
     _node_table,
@@ -17,8 +17,8 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _verdict,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _checks
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _installation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _installation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy, report_cases
 from ansible_collections.ringrift.p2p.tests.support.broken_nodes import empty
 

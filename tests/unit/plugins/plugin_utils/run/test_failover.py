@@ -15,10 +15,9 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import HEALER_SWITCHES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _desired_state, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _rare_heartbeats
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _rare_heartbeats
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
     _next_step,
@@ -26,9 +25,11 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _preconditions,
     _report,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _heartbeat_wait, _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _heartbeat_wait, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _plan
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, uncertain_cluster
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import (
     HOSTS,

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import work_queue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _wave_order
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _job_text
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _wave_order
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, NEW, WORKER, Cluster
 
 HOUR = 3600.0

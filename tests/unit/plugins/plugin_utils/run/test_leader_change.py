@@ -9,8 +9,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome, OutcomeStatus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery, _removal, _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _hosts_file_sharing, _revert_node, _soak
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _recovery, _removal, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _hosts_file_sharing, _revert_node, _soak
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, uncertain_cluster
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import (
     MAC,

@@ -13,7 +13,7 @@ from ansible_collections.ringrift.p2p.plugins.action import observe
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import NodeResults
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _heartbeat_wait, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _heartbeat_wait, _probe_plan
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, VOTERS, Cluster, hosts
 

@@ -8,10 +8,7 @@ from __future__ import annotations
 import shutil
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._model_transfer import (
-    CONTROLLER,
-    TransferFailed,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._model_transfer import CONTROLLER, TransferFailed
 from ansible_collections.ringrift.p2p.tests.support import model_machines
 from ansible_collections.ringrift.p2p.tests.support.model_machines import DATE, WEIGHTS
 

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _heartbeat_wait, _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _heartbeat_wait, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _needed_voters
 from ansible_collections.ringrift.p2p.tests.support import failover_cluster, leader_previews, untouched_cluster
 from ansible_collections.ringrift.p2p.tests.support.broken_nodes import crashing, hanging
 from ansible_collections.ringrift.p2p.tests.support.uncertain_cluster import (

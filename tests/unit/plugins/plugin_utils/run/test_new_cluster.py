@@ -10,10 +10,11 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process 
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _result
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _fulfilment, _second_pass
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs._controller import Code, Controller, LocalLeader
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _open_ports
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._controller import Code, Controller, LocalLeader
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.steps import _write_report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _second_pass
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, partial, report_cases
 from ansible_collections.ringrift.p2p.tests.support.broken_nodes import empty
 

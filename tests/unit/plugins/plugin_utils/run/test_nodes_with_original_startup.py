@@ -10,8 +10,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation import or
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _desired_state, _paths, _rendering
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _paths, _rendering
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support.untouched_cluster import (
     FOLDER,

@@ -12,7 +12,7 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, http
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _open_ports
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _open_ports
 from ansible_collections.ringrift.p2p.tests.support.clusters import diagnose
 
 HOSTS = b"hosts:\n  public: {ssh_host: 203.0.113.5}\n  tailscale: {ssh_host: 100.64.0.5}\n"

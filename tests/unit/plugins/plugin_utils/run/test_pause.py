@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _booleans
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _pause
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _pause
 from ansible_collections.ringrift.p2p.tests.support import partial
 
 ANNA = {"who": "anna on ctl", "why": "changing disks", "since": "2026-01-25T03:00:00Z"}

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_types import voters_needed
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._records._run_types import voters_needed
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
 from ansible_collections.ringrift.p2p.tests.support import acts, broken_nodes, failover_cluster, untouched_cluster
 from ansible_collections.ringrift.p2p.tests.support.uncertain_cluster import (
     LEADER,

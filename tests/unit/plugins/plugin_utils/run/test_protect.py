@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Fi
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import HEALER_SWITCHES
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _rendering
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths, _rendering
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _next_step,
     _page,

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _leader_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback
 from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, NEW, Cluster, hosts
 
 OFF, ON = ({"RINGRIFT_RAFT_ENABLED": value} for value in ("false", "true"))

@@ -10,8 +10,8 @@ import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _recovery
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 TEXT = healthy.hosts_file(9)

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _node_work
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _node_work
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
 from ansible_collections.ringrift.p2p.tests.support import acts, partial
 
 DAEMON = ["systemctl", "start", "tailscaled"]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import types
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding
 
 

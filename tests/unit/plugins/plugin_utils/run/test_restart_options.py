@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import FIRST_CHECK
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _restart_node
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _restart_node
 from ansible_collections.ringrift.p2p.tests.support import acts, partial
 
 WAVE = {"nodes": ["a"], "busy_wait": 0.0, "join_timeout": {"a": 60.0}, "leader_required": True, "foreseen": []}

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate._cordon import RENEWAL_SECONDS
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _restart_node
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan._cordon import RENEWAL_SECONDS
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _restart_node
 from ansible_collections.ringrift.p2p.tests.support import acts
 
 TRAINING = [{"kind": "training", "seconds": 60.0, "harm": "killed"}]

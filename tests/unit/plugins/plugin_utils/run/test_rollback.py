@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _rollback, _rollback_text
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs._inputs import RunError
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _rollback, _rollback_text
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._inputs import RunError
 
 
 def name(number):

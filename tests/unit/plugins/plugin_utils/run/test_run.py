@@ -15,16 +15,12 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation import or
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import (
-    _heartbeat_wait,
-    _inputs,
-    _leases,
-    _probe_plan,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _heartbeat_wait, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs, _leases
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, partial
 from ansible_collections.ringrift.p2p.tests.support.healthy import with_token
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedulers
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _setup
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _setup
 
 
 def test_a_new_file_is_private_and_has_no_settings(tmp_path):

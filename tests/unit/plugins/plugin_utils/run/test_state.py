@@ -15,7 +15,8 @@ import typing as t
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OUTCOME_VARIABLE, NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize, _hosts_file_sharing, _modules
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.calls import _modules
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize, _hosts_file_sharing
 from ansible_collections.ringrift.p2p.tests.support import acts, partial
 
 ROOT = pathlib.Path(__file__).resolve().parents[5]
@@ -48,7 +49,7 @@ def test_only_the_state_reads_task_results():
     assert files_with(REGISTERED - {"p2p_pauses"}) == {STATE, "plugin_utils/_base/_outcome.py"}
     assert files_with({"p2p_pauses"}) == {STATE, "plugin_utils/_base/_settings.py"}
     # The other file reads the operator's settings.
-    assert files_with({"raw_get", "variables_of"}) == {STATE, "plugin_utils/_run/inputs/_task_context.py"}
+    assert files_with({"raw_get", "variables_of"}) == {STATE, "plugin_utils/_run/request/_task_context.py"}
 
 
 def test_the_state_only_reads_what_a_task_registers_or_a_playbook_sets():

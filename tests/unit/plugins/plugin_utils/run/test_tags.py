@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 HEALTHY = healthy.hosts_file(10)

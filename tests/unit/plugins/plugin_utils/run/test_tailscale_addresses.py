@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit, _parser
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _tailscale_addresses
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _tailscale_addresses
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 WORKER, GATEWAY, OWN = "nebius-6", "vast-9", "100.64.0.7"

@@ -9,7 +9,7 @@ from ansible import context
 from ansible.errors import AnsibleActionFail
 from ansible.parsing.dataloader import DataLoader
 from ansible.utils.vars import load_extra_vars
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _task_context
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _task_context
 
 ACTION = types.SimpleNamespace(_templar=types.SimpleNamespace(template=lambda value: value), _loader=DataLoader())
 

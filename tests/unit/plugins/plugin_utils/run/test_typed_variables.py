@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _limit, _task_settings, _typed_variables
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _limit, _task_settings, _typed_variables
 
 OPTIONS = {**_role_options.options("p2p"), **_role_options.options("orchestrator")}
 NODES = ["hetzner-cpu1", "lambda-gh200-2", "lambda-gh200-5"]

@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _housekeeping
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _keep_house
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _housekeeping
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _keep_house
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy, protected_cluster
 from ansible_collections.ringrift.p2p.tests.support import untouched_cluster as own
 

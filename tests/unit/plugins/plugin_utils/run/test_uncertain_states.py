@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
 from ansible_collections.ringrift.p2p.tests.support import healthy, untouched_cluster
 from ansible_collections.ringrift.p2p.tests.support.uncertain_cluster import (
     DIAGNOSE,

@@ -9,8 +9,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import SETTINGS_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _waves
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _soak
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _soak
 from ansible_collections.ringrift.p2p.tests.support import acts, healthy
 
 TEXT = healthy.hosts_file(9)

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan, _voter_hosts_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _probe_plan, _voter_hosts_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 TEXT = healthy.hosts_file(9)

@@ -10,7 +10,7 @@ import re
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import original_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import environment_files
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths
 from ansible_collections.ringrift.p2p.tests.support import healthy, partial
 
 NODE, PUBLIC, TAILSCALE, ELSEWHERE = "nebius-6", healthy.address(6), "100.64.0.7", "203.0.113.99"

@@ -1,0 +1,132 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate the whole cluster once, and produce the run plan: the findings and the work to do. Pure."""
+
+import typing as t
+
+from ..._base._command import required_step
+from ..._base._settings import Settings
+from ..._diagnosis._types import summarize
+from ..._records._run_types import OptionalPart, RunPlan
+from ..request import _tags
+from . import (
+    _chosen_work,
+    _commit_trial,
+    _comparison,
+    _founding,
+    _leader_change,
+    _leader_forecast,
+    _protect,
+    _run_plan,
+    _update_check,
+    _work_limits,
+)
+from ._desired_cluster import desired_cluster
+from ._desired_nodes import ReleaseFinder, SettingsReader
+from ._survey import EvaluationInputs, Survey, survey
+
+_UPDATE_KEYS = ("commits", "branch", "update")
+
+
+def evaluate(
+    text: bytes,
+    source: str,
+    settings: Settings,
+    scope: t.Sequence[str],
+    inputs: EvaluationInputs,
+    settings_of: SettingsReader,
+    find_release: ReleaseFinder,
+) -> RunPlan:
+    """Return the run plan. `text` is the content of the hosts file, and `source` its path. Raises RunError."""
+    selected = inputs.selected
+    if selected is None and _tags.RepairSelection(settings.get("p2p_tags")).is_partial:
+        unfiltered = survey(text, source, {**settings, "p2p_tags": None}, scope, inputs)
+        selected = _selected_nodes(unfiltered, settings, settings_of, find_release)
+    if selected is None and inputs.only_moves_leader:
+        selected = _nodes_for_leader(survey(text, source, settings, scope, inputs), settings_of, find_release)
+    scope = scope if selected is None else selected
+    facts = survey(text, source, settings, scope, inputs)
+    run_plan = _plan_run(facts, settings_of, find_release)
+    if "commits" in run_plan and not (inputs.final or facts.is_rollback):
+        trial = _commit_trial.plan(facts, run_plan)
+        whole = t.cast(OptionalPart, {key: value for key, value in run_plan.items() if key in _UPDATE_KEYS})
+        if trial["held"]:
+            # These nodes still get their repairs.
+            run_plan = _plan_run(facts._replace(inputs=inputs._replace(held=trial["held"])), settings_of, find_release)
+        pulled = run_plan.get("trial", {})
+        trial["after_worker"] += pulled.get("after_worker", [])
+        trial["held"].update(pulled.get("held", {}))
+        # These parts are about all nodes, including the ones that are held back.
+        run_plan = {**run_plan, **whole, "trial": trial}
+    if selected is not None:
+        run_plan["selected"] = list(selected)
+    if not (run_plan.get("refusals") and (inputs.request.gone or inputs.request.leader)):
+        return run_plan
+    # The edit of the hosts file was refused, so the report must show the cluster as it is.
+    without_edits = inputs._replace(request=inputs.request._replace(gone=(), leader=""))
+    unedited = survey(text, source, settings, scope, without_edits)
+    actual = _plan_run(unedited, settings_of, find_release)
+    return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
+
+
+def _selected_nodes(
+    unfiltered: Survey, settings: Settings, settings_of: SettingsReader, find_release: ReleaseFinder
+) -> list[str]:
+    """Return the nodes for a run that makes only some repairs, from what a run with all repairs would find."""
+    desired = desired_cluster(unfiltered, settings_of, find_release)
+    diagnosis = summarize(_comparison.diagnose(unfiltered, desired, ()))
+    if unfiltered.task == "protect":
+        return _protect.healthy_nodes(unfiltered.scope, diagnosis)
+    repairs = _tags.RepairSelection(settings.get("p2p_tags"))
+    return repairs.nodes(unfiltered.scope, diagnosis["findings"], desired.plan["edits"])
+
+
+def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> list[str]:
+    """Return the nodes that have to change, so that only the requested node leads."""
+    desired = desired_cluster(unfiltered, settings_of, find_release)
+    needed = _leader_forecast.needed_restarts(_comparison.diagnose(unfiltered, desired, ()), desired.plan["leader"])
+    return [
+        name
+        for name in unfiltered.scope
+        if name in needed or name == desired.successor or desired.plan["nodes"][name]["steps_down"]
+    ]
+
+
+def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> RunPlan:
+    """Run the steps of an evaluation in order. Raises RunError."""
+    desired = desired_cluster(facts, settings_of, find_release)
+    refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
+    diagnosis = _comparison.diagnose(facts, desired, refusals)
+    chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)
+    run_plan = _run_plan.build(facts, desired, chosen)
+
+    unsafe = [] if facts.refusals else _work_limits.leader_refusals(chosen.effects, facts, chosen.nodes, chosen.skipped)
+    advised = (refusal for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)
+    steps = (required_step(refusal.advice, refusal.command) for refusal in advised)
+    # Without a leader, the finding about that outage has the better advice.
+    fallback = required_step("Resolve the reason above, then repeat the run") if unsafe and facts.leaders else None
+    # An outage has the more urgent step.
+    trial_step = None if run_plan["is_degraded"] else chosen.trial.step
+    run_plan["required_step"] = next(steps, fallback or trial_step)
+    if chosen.trial.after_worker or chosen.trial.held:
+        run_plan["trial"] = {"after_worker": list(chosen.trial.after_worker), "held": dict(chosen.trial.held)}
+    if facts.task == "update" and not facts.inputs.final:
+        run_plan["update"] = _update_check.plan(facts, desired.nodes, run_plan)
+    refusals += [refusal.reason for refusal in unsafe]
+    if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
+        former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
+        refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
+    if desired.awaits_peers:
+        run_plan["unsolvable_problems"] = ["Too few nodes have RingRift to form a cluster"]
+    run_plan, obstacles = _founding.applied(run_plan, facts, desired)
+    # What a new cluster lacks also explains why no leader can be chosen.
+    refusals = obstacles or refusals
+    return refused(run_plan, refusals) if refusals else run_plan
+
+
+def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
+    """Return the run plan without work, and with the reasons for that as its first problems."""
+    before = run_plan["before"]
+    problems = list(dict.fromkeys([*refusals, *before["problems"]]))
+    return {**_run_plan.without_work({**run_plan, "before": {**before, "problems": problems}}), "refusals": refusals}

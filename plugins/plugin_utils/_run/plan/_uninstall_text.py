@@ -1,0 +1,41 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Describe what taking the collection off the nodes means for them. `_rollback_text` lists the files. Pure."""
+
+import typing as t
+
+from ..._base import _text
+from ..._facts._facts import Observations, has_embedded
+from ..._records._run_types import RunPlan
+from ..._report import _console
+from ..._report._report_files import ChangingRun
+
+_NO_STARTUP = "it has no original startup. Its orchestrator runs on, but no service starts it after a crash or a reboot"
+
+
+def lines(run_plan: RunPlan, past_runs: t.Sequence[ChangingRun], observations: Observations) -> list[str]:
+    """Return the nodes without an original startup, and the repaired faults that will return."""
+    nodes = {name: work for name, work in run_plan["nodes"].items() if work["back"]}
+    if not nodes:
+        return ["plan     no node is changed"]
+    embedded = [name for name in nodes if has_embedded(observations[name])]
+    nodes = {name: work for name, work in nodes.items() if name not in embedded}
+    text = []
+    if embedded:
+        text.append(f"plan     stop and delete the embedded orchestrator on {_text.compact_names(embedded)}")
+    if nodes:
+        text.append(
+            f"plan     uninstall from {_text.pluralize(len(nodes), 'node')}. Each keeps its code and its hosts file, "
+            "and no longer recovers from a hang by itself"
+        )
+    warnings = [(name, _NO_STARTUP) for name, work in nodes.items() if "loses_startup" in (work["back"] or {})]
+    faults = [(name, fault) for run in reversed(past_runs) for name, fault in run["repairs"] if name in nodes]
+    for name, work in nodes.items():
+        # Another controller may have made the repair, but the node remembers its state before that.
+        if work["back"] and work["ran"] and not work["back"]["connected"] and name not in dict(faults):
+            faults.append((name, "It was cut off from the cluster with its original files"))
+    for label, items in (("warning", warnings), ("returns", faults)):
+        groups = _console.group_by_text(items)
+        text += [f"{label:<8} {_text.compact_names(names)}: {_text.one_line(line)}" for names, line in groups]
+    return text

@@ -1,0 +1,46 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Create the operator's settings file, and find the next step of the set-up."""
+
+import contextlib
+import os
+import pathlib
+
+from ansible import constants as C
+
+from ..._monitoring import _schedule, _schedulers, _webhook
+from ..._records._types import SetupStep
+
+CONTENT = "---\n# Your settings for ringrift.p2p.\n"
+
+
+def missing_settings_file(inventory_folder: str) -> pathlib.Path | None:
+    """Return the path of the settings file, or None if the operator has one under any name that Ansible reads."""
+    folder = pathlib.Path(inventory_folder, "group_vars")
+    candidates = (folder / f"p2p{extension}" for extension in ("", *C.YAML_FILENAME_EXTENSIONS))
+    return None if any(map(os.path.lexists, candidates)) else folder / "p2p.yml"
+
+
+def shown(path: pathlib.Path) -> str:
+    """Return a path relative to the working folder, if it is below it."""
+    return str(path).removeprefix(os.path.join(os.getcwd(), ""))
+
+
+def create(path: pathlib.Path) -> None:
+    """Create the file, unless it has appeared meanwhile. It is private, because it will hold URLs. Raises OSError."""
+    path.parent.mkdir(exist_ok=True)
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as stream:
+        stream.write(CONTENT)
+
+
+def next_step(has_webhook_setting: bool) -> SetupStep | None:
+    """Return the first step of the set-up that this controller lacks."""
+    if os.path.exists(os.path.expanduser(f"~/Library/LaunchAgents/{_schedule.LABEL}.plist")):
+        return None
+    with contextlib.suppress(OSError):
+        if _schedule.has_check(_schedulers.read_crontab()):
+            return None
+    return (
+        "schedule" if has_webhook_setting or os.path.exists(os.path.expanduser(_webhook.WEBHOOK_URL_FILE)) else "chat"
+    )
