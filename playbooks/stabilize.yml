@@ -85,12 +85,39 @@
       block:
         - name: Write the report
           ansible.builtin.import_role: {name: ringrift.p2p.p2p, tasks_from: report}
-        - name: End here unless the task installs RingRift or waits for jobs
+
+- name: Install RingRift
+  hosts: p2p
+  # No machine waits for another one, and the run holds no lease.
+  strategy: free
+  gather_facts: false
+  tasks:
+    - name: Install RingRift
+      tags: *repairs
+      block:
+        - name: End here if no machine is empty
+          ansible.builtin.meta: end_play
+          when: not p2p_report_written.installs
+
+        - name: Run the provider's role to install RingRift
+          ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: install}
+
+- name: Continue the task
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: Continue the task
+      tags: *repairs
+      block:
+        - name: End here unless the task has installed RingRift or waits for jobs
           ansible.builtin.meta: end_play
           when: not (p2p_report_written.installs or p2p_report_written.awaited)
-        - name: Install RingRift on the empty machines, and start them
+
+        - name: Start the new nodes
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: second_pass}
           when: p2p_report_written.installs
+
         - name: Wait for jobs
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: long_wait}
           when: p2p_report_written.awaited | length > 0

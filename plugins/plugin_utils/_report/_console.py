@@ -40,8 +40,7 @@ class Stage(t.NamedTuple):
 StageName = t.Literal[
     "Check the inventory", "Observe", "Show the plan", "Prepare", "Restart", "Prepare the rollback",
     "Roll back", "Plan", "Verify", "Restart the Mac", "Fetch missing models", "Finish the task", "Report",
-    "Install RingRift", "Start the leader",
-    "Wait for jobs",
+    "Install RingRift", "Continue the task", "Start the leader", "Wait for jobs",
     "Pause or resume the runs", "Pack the files of a run for support", "Show the status",
     "Schedule the check", "Fetch the hosts file",
 ]  # fmt: skip
@@ -59,7 +58,8 @@ STAGES: dict[StageName, Stage] = {
     "Fetch missing models": Stage("copying models", ""),
     "Finish the task": Stage("finishing", ""),
     "Report": Stage("reporting", ""),
-    "Install RingRift": Stage("installing", "installed"),
+    "Install RingRift": Stage("installing", "installed", side_by_side=True),
+    "Continue the task": Stage("continuing", ""),
     "Start the leader": Stage("starting the leader", ""),
     "Wait for jobs": Stage("jobs", ""),
     "Pause or resume the runs": Stage("querying the voters", ""),

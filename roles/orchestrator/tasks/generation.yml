@@ -10,7 +10,6 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # the report has the reason, and the run continues with the other nodes
-  register: __p2p_repair
-
-- name: Keep the node's outcome
-  ansible.builtin.import_tasks: keep_outcome.yml
+  register:
+    __p2p_repair: _task.result
+    __p2p_outcome: _task.result.returned | default(__p2p_earlier_outcome)

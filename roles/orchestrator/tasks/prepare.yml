@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Prepares one node for its restart. All nodes do this side by side and without the guard, so no task here may stop a process.
-# Once a node's outcome is a failure, its remaining steps do nothing.
+# Prepares a node whose provider has no role for its restart. All nodes do this side by side and without the guard,
+# so no task here may stop a process. Once a node's outcome is a failure, its remaining steps do nothing.
 - name: Pause watchdogs, start Tailscale, and fetch code
   ansible.builtin.import_tasks: make_ready.yml
 

@@ -15,10 +15,10 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # the next decision stops the run
-  register: __p2p_confirmed
+  register:
+    __p2p_outcome: _task.result.returned | default(__p2p_earlier_outcome)
   when: inventory_hostname in __p2p_confirmation.nodes
 
-# One include for both, because even a skipped task costs a process for each host.
-- name: Record a failure, or go on waiting
-  ansible.builtin.include_tasks: confirm_again.yml
-  when: __p2p_confirmation.repeat or __p2p_confirmed is failed or __p2p_confirmed is unreachable
+- name: Wait until the change has run long enough
+  ansible.builtin.include_tasks: confirm.yml
+  when: __p2p_confirmation.repeat

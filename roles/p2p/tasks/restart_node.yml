@@ -8,9 +8,6 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # the report has the reason, and the run continues with the other nodes
-  register: __p2p_restart
-
-- name: Keep the node's outcome
-  ansible.builtin.set_fact:
-    __p2p_outcome: "{{ __p2p_restart.returned }}"
-  when: __p2p_restart.returned | default({}) | length > 0
+  register:
+    __p2p_restart: _task.result
+    __p2p_outcome: _task.result.returned | default(__p2p_earlier_outcome)

@@ -2,11 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The repairs are over, and the run holds no lease, so an installation delays no other run either.
-- name: Install RingRift
-  ansible.builtin.include_role: {name: ringrift.p2p.orchestrator, tasks_from: install}
-  when: inventory_hostname in __p2p_judged.installations | default({})
-
 - name: Create the token of a new cluster on the controller
   ringrift.p2p.run_step:
     step: create_token
@@ -30,29 +25,8 @@
     __p2p_first_pass: "{{ p2p_begun.run.id }}"
   run_once: true
 
-# These tasks are named like the plays of the first pass, because the console shows their progress.
-- name: Observe
-  ansible.builtin.include_tasks: observe.yml
-
-- name: Acquire the leases, and correct the hosts file
-  ansible.builtin.include_tasks: begin_work.yml
-
-- name: Prepare
-  ansible.builtin.include_tasks: prepare.yml
-
-- name: Restart
-  ansible.builtin.include_tasks: restart.yml
-  when: p2p_judged.act
-
-- name: Verify
-  ansible.builtin.include_tasks: verify.yml
-  when: p2p_judged.act
-
-- name: Restart the Mac, and fetch missing models
-  ansible.builtin.include_tasks: finish.yml
-
-- name: Report
-  ansible.builtin.include_tasks: report.yml
+- name: Check all nodes again, and start the new ones
+  ansible.builtin.include_tasks: all_stages.yml
 
 - name: Let a later run of the playbook begin anew
   ansible.builtin.set_fact:

@@ -12,3 +12,6 @@ __p2p_not_observed: >-
 p2p_stopped: {}
 # What the run has planned for this node. It is empty if the node only gets housekeeping.
 __p2p_work: "{{ __p2p_judged.nodes[inventory_hostname] | default({}) }}"
+
+# The node's outcome before the current task. It stays if that task is skipped, or fails before its first step.
+__p2p_earlier_outcome: "{{ hostvars[inventory_hostname].__p2p_outcome | default({}) }}"

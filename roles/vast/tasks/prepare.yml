@@ -3,5 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # A Vast.ai node is a container without systemd. It only runs /root/onstart.sh (vast_on_start_hooks) when it starts.
-- name: Prepare the Vast.ai node
-  ansible.builtin.import_role: {name: ringrift.p2p.orchestrator, tasks_from: prepare}
+- name: Pause watchdogs, start Tailscale, and fetch the code
+  ansible.builtin.import_role: {name: ringrift.p2p.orchestrator, tasks_from: make_ready}
+
+- name: Write the seeds, the GPU role and the on-start hook, as one generation
+  ansible.builtin.include_role: {name: ringrift.p2p.orchestrator, tasks_from: generation}
+  when: __p2p_prepared.gets_files
+
+- name: Clear stale locks with the module stale_locks
+  ansible.builtin.include_role: {name: ringrift.p2p.orchestrator, tasks_from: locks}
+  when: __p2p_prepared.stale_locks is not none and not __p2p_outcome.failure

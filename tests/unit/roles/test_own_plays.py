@@ -67,7 +67,7 @@ def test_a_second_run_forgets_every_result_that_only_some_runs_register():
         "__p2p_leadership_check",
         "__p2p_leaders_again",
     }
-    assert read.intersection(re.findall(r"register: (\w+)", tasks)) - renewed - follow_ups - reset.keys() == set()
+    assert read.intersection(re.findall(r"register:\s+(\w+)", tasks)) - renewed - follow_ups - reset.keys() == set()
 
 
 def as_sent(module, arguments):

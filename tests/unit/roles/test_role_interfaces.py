@@ -61,8 +61,22 @@ def test_a_providers_role_has_its_defaults_and_imports_the_orchestrator(role):
     )
     (task,) = load(role, "tasks/main.yml")
     assert task["ansible.builtin.import_role"] == {"name": "ringrift.p2p.orchestrator"}
-    preparation = load(role, "tasks/prepare.yml")[-1]["ansible.builtin.import_role"]
-    assert preparation == {"name": "ringrift.p2p.orchestrator", "tasks_from": "prepare"}
+    (installation,) = load(role, "tasks/install.yml")
+    assert installation["ansible.builtin.import_role"] == {"name": "ringrift.p2p.orchestrator", "tasks_from": "install"}
+
+
+def steps_of(role):
+    """Return the file and the condition of each step that prepares a node."""
+    steps = []
+    for task in load(role, "tasks/prepare.yml"):
+        (target,) = (value for key, value in task.items() if key.startswith("ansible.builtin."))
+        steps.append((target if role == "orchestrator" else f"{target['tasks_from']}.yml", task.get("when")))
+    return steps
+
+
+@pytest.mark.parametrize("role", _providers.ROLES)
+def test_a_providers_role_lists_the_same_steps_as_the_shared_one(role):
+    assert steps_of(role) == steps_of("orchestrator")
 
 
 @pytest.mark.parametrize("role", ("orchestrator", "p2p"))
@@ -94,5 +108,5 @@ def test_each_play_takes_one_task_after_the_other(playbook):
     plays = yaml.safe_load(playbook.read_text(encoding="utf-8"))
     strategies = {play["name"]: play["strategy"] for play in plays if "hosts" in play}
     # There, no task speaks for all hosts.
-    assert strategies.pop("Prepare", "free") == "free"
+    assert strategies.pop("Prepare", "free") == strategies.pop("Install RingRift", "free") == "free"
     assert set(strategies.values()) <= {"linear"}

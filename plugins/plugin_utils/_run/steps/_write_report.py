@@ -24,7 +24,7 @@ from ..plan import _rollback, _update_check, _update_runs, _waves
 from ..request import _command_line, _controller, _inputs, _invocation, _stated_request, _task_context
 from ..resume import _fulfilment, _later_runs, _long_wait
 from ..resume._task_memory import TaskMemory
-from ..work import _finalize, _model_copies, _second_pass, _soak
+from ..work import _finalize, _model_copies, _preparation, _second_pass, _soak
 
 
 class WriteReport(_task_context.ControllerAction):
@@ -57,7 +57,8 @@ class WriteReport(_task_context.ControllerAction):
             _controller.mark_token_used(judgement["token_file"])
         if _second_pass.is_due(state):
             result = _finished(report, _written(report, audit, setup["settings"]), judgement)
-            return {**result, "installs": True, "failing": []}
+            roles = {name: _preparation.role_of(state, name) for name in judgement.get("installations", ())}
+            return {**result, "installs": True, "installing_roles": roles, "failing": []}
         # The alert goes first, because the disk may be full.
         try:
             message = self._send_message(report, setup["settings"], task_vars)

@@ -38,6 +38,12 @@ def hosts_edit(state: RunState) -> HostsEdit:
     }
 
 
+def role_of(state: RunState, name: str) -> str:
+    """Return the role that installs and prepares a node."""
+    host = state.plan["cluster"]["hosts"].get(name)
+    return f"ringrift.p2p.{host['provider'] if host and host['provider'] in _providers.ROLES else 'orchestrator'}"
+
+
 def nodes(state: RunState) -> dict[str, NodePreparation]:
     """Return the preparation of each node that has work. A run that has stopped prepares none."""
     if state.stopped:
@@ -45,11 +51,9 @@ def nodes(state: RunState) -> dict[str, NodePreparation]:
     run_plan = state.plan
     preparations: dict[str, NodePreparation] = {}
     for name in (*run_plan["nodes"], *run_plan.get("housekeeping", ())):
-        host = run_plan["cluster"]["hosts"].get(name)
-        role = host["provider"] if host and host["provider"] in _providers.ROLES else "orchestrator"
         work = run_plan["nodes"].get(name) if name in run_plan["configure"] else None
         preparations[name] = {
-            "role": f"ringrift.p2p.{role}",
+            "role": role_of(state, name),
             "gets_files": work is not None,
             "stale_locks": work["stale_locks"] if work else None,
         }

@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.tests.support import acts, partial
 
 ROOT = pathlib.Path(__file__).resolve().parents[5]
 TASKS = "".join(path.read_text("utf-8") for path in ROOT.glob("roles/*/tasks/*.yml"))
-REGISTERED = {*re.findall(r"register: (\w+)", TASKS), "p2p_stopped", "__p2p_first_pass", OUTCOME_VARIABLE}
+REGISTERED = {*re.findall(r"register:\s+(\w+)", TASKS), "p2p_stopped", "__p2p_first_pass", OUTCOME_VARIABLE}
 STATE = "plugin_utils/_run/_state.py"
 
 

@@ -1,0 +1,28 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The stages of stabilize.yml within one play. The tasks are named like its plays, because the console shows their progress.
+- name: Observe
+  ansible.builtin.include_tasks: observe.yml
+
+- name: Acquire the leases, and correct the hosts file
+  ansible.builtin.include_tasks: begin_work.yml
+
+- name: Prepare
+  ansible.builtin.include_tasks: prepare.yml
+
+- name: Restart
+  ansible.builtin.include_tasks: restart.yml
+  when: p2p_judged.act
+
+- name: Verify
+  ansible.builtin.include_tasks: verify.yml
+  when: p2p_judged.act
+
+- name: Restart the Mac, and fetch missing models
+  ansible.builtin.include_tasks: finish.yml
+  when: not p2p_judged.is_idle
+
+- name: Report
+  ansible.builtin.include_tasks: report.yml
