@@ -14,9 +14,7 @@ from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._command import required_step
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
-from ..plugin_utils._desired import _checkout_update, _source_release
-from ..plugin_utils._desired._source_tree import PackedRelease
-from ..plugin_utils._desired._types import NodeSettings
+from ..plugin_utils._desired import _checkout_update
 from ..plugin_utils._diagnosis import _activity
 from ..plugin_utils._facts import _rare_heartbeats
 from ..plugin_utils._hosts_file import _spelling
@@ -43,27 +41,6 @@ from ..plugin_utils._run.resume import _long_wait
 from ..plugin_utils._run.work import _finalize, _model_copies, _soak
 
 OPTIONS = {"observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK}}
-
-
-def release_finder() -> t.Callable[[NodeSettings], PackedRelease]:
-    """Return a function that finds the release for a node's settings. Equal settings are looked up only once."""
-    releases: dict[str, PackedRelease] = {}
-
-    def find(settings: NodeSettings) -> PackedRelease:
-        source_settings: _source_release.SourceSettings = {
-            "repository": settings["repository"],
-            "revision": settings["revision"],
-            "key_file": settings["repository_key_file"],
-            "path": settings["local_path"],
-            "shared": settings["shared_paths"],
-            "verify_tag": settings["verify_tag"],
-        }
-        key = repr((settings["source"], source_settings))
-        if key not in releases:
-            releases[key] = _source_release.release(settings["source"], source_settings, settings["cache_dir"])
-        return releases[key]
-
-    return find
 
 
 def _merged_checks(state: RunState, is_first: bool) -> t.Mapping[str, ObserveResult]:
@@ -271,7 +248,7 @@ class _Check:
     def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:
         """Return the run plan. `text` replaces the run's own hosts file."""
         action, task_vars, state, setup = self.action, self.task_vars, self.state, self.setup
-        find_release, limit = release_finder(), ",".join(state.request.nodes)
+        limit = ",".join(state.request.nodes)
         settings = setup["settings"]
         cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)
         dropping = {name for name, result in self.observed.items() if result.get("drops_connections")}
@@ -291,7 +268,7 @@ class _Check:
                 inputs = inputs._replace(selected=None, only_moves_leader=True)
         settings_reader = _task_context.NodeSettingsReader(action, task_vars)
         run_plan = _evaluation.evaluate(
-            text or self.text, self.source, settings, setup["scope"], inputs, settings_reader, find_release
+            text or self.text, self.source, settings, setup["scope"], inputs, settings_reader
         )
         may_change_mac = _mac_check.applies(state, run_plan, inputs.final)
         if not (may_change_mac or _mac_check.advises_update(run_plan)):

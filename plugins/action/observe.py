@@ -150,9 +150,7 @@ class ActionModule(node_info.ActionModule):
         def rendered(variable: str) -> t.Any:
             return self._templar.template(task_vars.get(variable))
 
-        # A node that gets releases may have a checkout of another repository, which must not choose the commit.
-        gets_releases = task_vars.get("orchestrator_source") in ("git", "local")
-        updates = arguments["first"] and state.request.task == "update" and not gets_releases
+        updates = arguments["first"] and state.request.task == "update"
         queries_others = name in setup["askers"]
         node_options = {
             "path": state.node(name).installation.get("folder") or rendered("p2p_path"),
@@ -161,8 +159,6 @@ class ActionModule(node_info.ActionModule):
             "port": rendered("p2p_port"),
             "lock_paths": _task_context.lock_patterns(rendered("orchestrator_stale_lock_paths")),
             "revision": (rendered("orchestrator_revision") or "main") if updates else None,
-            # Only a deployment needs this slower comparison. A template may depend on the observation.
-            "ignore_seed_edits": task_vars.get("orchestrator_source") not in (None, "", "present"),
         }
         return {
             **{option: value for option, value in node_options.items() if value},

@@ -301,7 +301,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Write two files and the release switch as one generation
+- name: Write two files as one generation
   ringrift.p2p.node_config:
     generation: 4f2c9d
     files:
@@ -310,8 +310,6 @@ EXAMPLES = r"""
       - path: /etc/ringrift/cluster_auth_token
         secret: "{{ cluster_token }}"
         owner: ubuntu
-      - path: /home/ubuntu/ringrift/ai-service/current
-        link: releases/4f2c9d
 
 - name: Replace the start command in somebody else's script
   ringrift.p2p.node_config:

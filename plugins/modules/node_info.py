@@ -52,11 +52,6 @@ options:
       - A branch, a tag or the full ID of a commit. If the orchestrator is in a git checkout, the remote of the checkout
         is asked for the commit that has this name.
     type: str
-  ignore_seed_edits:
-    description: Whether a file of the git checkout counts as unchanged if only its seed lists were edited.
-    type: bool
-    default: false
-    version_added: 1.5.0
   port:
     description: The port of the orchestrator's HTTP interface.
     type: int
@@ -266,7 +261,6 @@ def main() -> None:
             "venv_activate": {"type": "str"},
             "python": {"type": "str"},
             "revision": {"type": "str"},
-            "ignore_seed_edits": {"type": "bool", "default": False},
             "port": {"type": "int", "default": 8770},
             "files": {"type": "list", "elements": "path", "default": []},
             "candidates": {"type": "list", "elements": "str", "default": []},

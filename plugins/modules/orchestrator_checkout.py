@@ -78,8 +78,6 @@ options:
     version_added: 1.5.0
 seealso:
   - module: ringrift.p2p.node_config
-  - module: ringrift.p2p.orchestrator_release
-    description: Installs a release beside the checkout, for nodes that can't reach the repository.
 """
 
 EXAMPLES = r"""

@@ -28,7 +28,7 @@ SERVICE = {
 }
 WORK = {"service": SERVICE, "state": "started", "generation": "new", "files": [{"path": "/a"}], "ran": True}
 WORK = complete(NodeWork, {**WORK, "has_turn": True, "remove": [], "writable_by": {}, "keep": 5, "situation": {}})
-WORK.update(bundle={}, installs=[], fetches=None, stale_locks=None)
+WORK.update(bundle={}, fetches=None, stale_locks=None)
 GONE = {"unreachable": True, "msg": "timed out"}
 
 

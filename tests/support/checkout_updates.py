@@ -14,8 +14,7 @@ TEXT = healthy.hosts_file(6, voters=3)
 
 
 def given(**settings):
-    wanted = {"orchestrator_source": "present", **settings}
-    return lambda *_node: _settings.validate(_role_options.options("orchestrator"), wanted)
+    return lambda *_node: _settings.validate(_role_options.options("orchestrator"), settings)
 
 
 def checkouts(monkeypatch):

@@ -23,7 +23,6 @@ def view(name, leader="v1", moved=tuple(NODES)):
 def observation(name, **changes):
     """Return the observation of a healthy node with the files of `targets`, with some parts replaced."""
     seen = healthy.observation(name, NODES, "v1")
-    seen["orchestrator"]["release"] = "r1"
     seen["seeds"]["effective"] = ["203.0.113.1:8770", "100.64.0.1:8770"]
     seen["files"]["/etc/ringrift/node.conf"] = {"exists": True, "sha256": "aa"}
     seen["running"].update(pid=700, generation="g1")
@@ -91,7 +90,7 @@ def plan(**nodes):
 
 
 def targets():
-    return {name: {"files": {"/etc/ringrift/node.conf": "aa"}, "generation": "g1", "release": "r1"} for name in NODES}
+    return {name: {"files": {"/etc/ringrift/node.conf": "aa"}, "generation": "g1"} for name in NODES}
 
 
 def requesting(*names):

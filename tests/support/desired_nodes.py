@@ -140,7 +140,7 @@ def made(name, case):
     host = partial.host({"provider": case.get("provider", "other"), **case["cluster"]})
     seen, planned = partial.observation(case["observation"]), partial.node_plan(case["node"])
     own = _node_settings.node_settings(given, host, seen)
-    node = _desired_nodes.class_for(seen)(name, own, planned, seen, HOSTS_FILE, case.get("deployed"))
+    node = _desired_nodes.class_for(seen)(name, own, planned, seen, HOSTS_FILE)
     wanted = node.generation
     service = dict(node.service(), path=own["path"], user=own["user"])
     return {"wanted": wanted, "generation": wanted["generation"], "service": service, "node": node}

@@ -175,9 +175,8 @@ def judge_complete(text, scope, observed, **more):
     # Tests pass the task and its parameters along with the settings.
     parameters = {name: settings[name] for name in ("p2p_leader", "p2p_gone")}
     more["request"] = more.get("request") or Request(settings.pop("task", "stabilize")).with_variables(**parameters)
-    find_release = more.pop("find_release", dict)
     return _evaluation.evaluate(
-        text.encode(), "hosts.yaml", settings, scope, _evaluation.EvaluationInputs(observed, **more), by, find_release
+        text.encode(), "hosts.yaml", settings, scope, _evaluation.EvaluationInputs(observed, **more), by
     )
 
 
@@ -210,9 +209,7 @@ def cluster(text: str, leader: str | None = None) -> dict[str, dict]:
             # The digests of the program and of the saved command are not compared.
             for path, sha in {**target["files"], _paths.UNDO: "0" * 64, original_command.PATH: "0" * 64}.items()
         }
-        seen["orchestrator"].update(
-            path=node.settings["path"], folder=node.settings["path"], present=True, release=target["release"]
-        )
+        seen["orchestrator"].update(path=node.settings["path"], folder=node.settings["path"], present=True)
         seen["running"].update(
             pid=700,
             generation=target["generation"],
@@ -239,7 +236,7 @@ def _nodes(text, members, observed):
     plan = _inputs.make_plan(
         cluster_, observations, dict(_inputs.plan_settings(SETTINGS), touch=members, working=members)
     )
-    return _desired_nodes.desired_nodes(cluster_, plan, observations, text, given, dict, None)[0]
+    return _desired_nodes.desired_nodes(cluster_, plan, observations, text, given, None)[0]
 
 
 def with_token(observed):

@@ -10,10 +10,7 @@ from ansible_collections.ringrift.p2p.tests.support import stage_runs as stages
 
 TEXT = healthy.hosts_file(4, voters=3)
 WORKER, VOTER = "lambda-3", "vultr-1"
-ACTING = tuple(name for name in stages.REPLACED if name not in ("begin", "observe", "judge")) + (
-    "orchestrator_release",
-    "stale_locks",
-)
+ACTING = tuple(name for name in stages.REPLACED if name not in ("begin", "observe", "judge")) + ("stale_locks",)
 # Modules that change a node or take a lease.
 TOUCHING = {*ACTING} - {"node_info", "cluster_health"}
 

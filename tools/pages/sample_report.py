@@ -148,9 +148,7 @@ def report() -> Any:
     healthy.unheard(observed, *DISCONNECTED)
     defaults = _settings.validate(_role_options.options("orchestrator"), {})
     inputs = _evaluation.EvaluationInputs(observed)
-    judgement = _evaluation.evaluate(
-        text.encode(), SOURCE, healthy.SETTINGS, list(hosts), inputs, lambda *_: defaults, dict
-    )
+    judgement = _evaluation.evaluate(text.encode(), SOURCE, healthy.SETTINGS, list(hosts), inputs, lambda *_: defaults)
     run = {**RUN, "revision": judgement["digest"]}
     return _report.build(
         judgement["before"],

@@ -45,12 +45,12 @@ GROUPS = {
         "Scheduled checks": "p2p_(notify|heartbeat_|check_|networks_)",
     },
     "orchestrator": {
-        "Software": "orchestrator_(source|repository|revision|verify_tag|local_|shared_|requirement)",
+        "Software": "orchestrator_(repository|revision|requirement)",
         "Startup": "orchestrator_(autostart|user|path|port|python|service_manager|on_start|extra_|environment)",
         "Restarts": "orchestrator_(restart|stop_|disable_rivals|keep_|hang_)",
         "Leaders": "orchestrator_(consensus|reset_leader|remote_)",
         "Secrets, sandbox and firewall": "orchestrator_(cluster_token|sandbox|firewall)",
-        "Files and locks": "orchestrator_(hosts_content|cache_dir|stale_lock_)",
+        "Files and locks": "orchestrator_(hosts_content|stale_lock_)",
     },
 }
 

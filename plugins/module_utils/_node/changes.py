@@ -9,7 +9,7 @@ import typing as t
 
 # report.json stores these names.
 ChangeKind = t.Literal[
-    "files_written", "files_restored", "hosts_file_replaced", "hosts_file_edited", "source_edited", "release_installed",
+    "files_written", "files_restored", "hosts_file_replaced", "hosts_file_edited", "source_edited",
     "locks_cleared", "leader_cleared", "protected", "started", "restarted", "restarted_losing_model", "selfplay_killed",
     "watchdog_paused", "watchdog_resumed", "watchdog_disabled", "supervisor_replaced", "model_copied",
     "installed",
@@ -20,6 +20,8 @@ ChangeKind = t.Literal[
     "other",
     # An earlier release has stored only the sentence.
     "unknown",
+    # Only reports before 4.0.0 have this.
+    "release_installed",
 ]  # fmt: skip
 
 

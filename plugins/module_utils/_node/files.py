@@ -18,7 +18,6 @@ import itertools
 import os
 import pwd
 import stat
-import time
 import typing as t
 
 from .privileges import Actor, acting_as
@@ -145,9 +144,7 @@ def _change_owner(descriptor: int, owner: Actor, required: bool) -> None:
             raise
 
 
-def create(
-    folder: Folder, name: str, content: bytes, mode: int, owner: Actor | None = None, synced: bool = True
-) -> None:
+def create(folder: Folder, name: str, content: bytes, mode: int, owner: Actor | None = None) -> None:
     """Create the file `name` in an open folder. `owner` only applies if root owns the folder. Raises OSError."""
     with acting_as(folder.actor):
         descriptor = os.open(name, _CREATE_FLAGS, 0o600, dir_fd=folder.descriptor)
@@ -158,8 +155,7 @@ def create(
             remaining = memoryview(content)
             while remaining:
                 remaining = remaining[os.write(descriptor, remaining) :]
-            if synced:
-                os.fsync(descriptor)
+            os.fsync(descriptor)
         except BaseException:
             os.unlink(name, dir_fd=folder.descriptor)
             raise
@@ -486,33 +482,6 @@ class Files:
         for subfolder, names in listings:
             prefix = os.path.join(self.expand(path), subfolder, "")
             yield from (prefix + name for name in sorted(names))
-
-    def digests(self, path: str, names: t.Container[str], seconds: float) -> dict[str, str | None]:
-        """Return `{name: SHA-256}` for the regular files below a folder whose relative paths are in `names`.
-
-        A file is not read, and gets None, if it has not changed since the folder was moved into place. The change time
-        (ctime) shows this, and nobody can forge it. That saves reading the hundreds of files of a release. Raises
-        TimeoutError after `seconds`.
-        """
-        digests: dict[str, str | None] = {}
-        deadline = time.monotonic() + seconds
-        with contextlib.suppress(OSError), open_folder(self.real(path)) as folder, acting_as(folder.actor):
-            folder_ctime = os.fstat(folder.descriptor).st_ctime_ns
-            for subfolder, _folders, members, descriptor in os.fwalk(".", dir_fd=folder.descriptor):
-                for name in (member for member in members if os.path.join(subfolder[2:], member) in names):
-                    if time.monotonic() > deadline:
-                        break
-                    relative_path = os.path.join(subfolder[2:], name)
-                    with contextlib.suppress(OSError):
-                        metadata = os.stat(name, dir_fd=descriptor, follow_symlinks=False)
-                        if stat.S_ISREG(metadata.st_mode) and metadata.st_ctime_ns < folder_ctime:
-                            digests[relative_path] = None
-                            continue
-                        file_descriptor = os.open(name, os.O_RDONLY | SAFE_OPEN_FLAGS, dir_fd=descriptor)
-                        digests[relative_path] = _digest(file_descriptor, relative_path)
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"the files of {path} could not be compared within {seconds:g} s")
-        return digests
 
     def describe(self, path: str) -> FileState:
         """Return the metadata and the digest of a file. Links are followed. A folder or a device has no digest."""

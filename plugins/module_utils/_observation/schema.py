@@ -315,7 +315,7 @@ class Software(t.TypedDict):
     """The orchestrator's code on the node."""
 
     path: str | None
-    # The orchestrator runs from this folder, which is `path` or a release in it.
+    # The orchestrator runs from this folder, which is `path` unless a release before 4.0.0 has deployed the code.
     folder: str | None
     present: bool
     kind: OrchestratorKind | None
@@ -336,8 +336,6 @@ class Software(t.TypedDict):
     folder_id: str | None
     # The running process was started from this revision.
     running_revision: str | None
-    dirty: bool | None
-    changes: list[str]
     # In a checkout, these are the changes beyond seed lists: edits, and files that remain from another commit.
     edited_files: list[str]
     stale_files: list[str]

@@ -126,12 +126,6 @@ def has_access_policy(node: ObservedNode) -> bool:
     return node.files.is_file(f"{node.folder}/{ACCESS_POLICY}")
 
 
-def _add_changes(result: Software, changes: list[str] | None) -> None:
-    if changes is not None:
-        result["dirty"] = bool(changes)
-        result["changes"] = changes[: releases.MAX_REPORTED_CHANGES]
-
-
 def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
     """Add the revision, its commit time, and the files that were changed on the node."""
     from .._release.checkout import Checkout, work_tree
@@ -139,7 +133,6 @@ def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
     try:
         if folder != node.path:
             result["revision"] = releases.read_manifest(node.files, folder).get("revision")
-            _add_changes(result, releases.files_changed_in_release(node.files, folder))
             return
         if work_tree(node.files, folder):
             checkout = Checkout(folder, node.files)
@@ -150,8 +143,6 @@ def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
                 # The start time may be up to a second too early.
                 result["running_revision"] = checkout.revision_at(float(node.main["started_at"]) + 1)
             found = checkout.differing_files()
-            seeds_only = [] if node.parameters.get("ignore_seed_edits") else found.seeds_only
-            _add_changes(result, sorted([*found.edited, *found.stale, *seeds_only]))
             result["edited_files"] = found.edited[: releases.MAX_REPORTED_CHANGES]
             result["stale_files"] = found.stale[: releases.MAX_REPORTED_CHANGES]
     except (TimeoutError, ReleaseError) as exc:

@@ -5,14 +5,16 @@
 
 from __future__ import annotations
 
+import errno
 import os
+import shutil
 import typing as t
 
 from .._node import files
+from .._node.privileges import ROOT, acting_as
 from .._ringrift.layout import SCRIPT
 from .installed import read_manifest
 from .layout import EMBEDDED_MARKER
-from .unpack import as_root, remove_tree
 
 
 def folder_among(removed: t.Iterable[str]) -> str | None:
@@ -29,8 +31,15 @@ def delete(folder: str) -> None:
     node, releases = files.Files(), f"{folder}/releases"
     for name in node.names(releases):
         if read_manifest(node, f"{releases}/{name}").get("kind") == "embedded":
-            with files.open_folder(releases) as opened:
-                remove_tree(as_root(opened), name)
+            _remove_release(releases, name)
     files.remove(f"{folder}/{SCRIPT}")
     for emptied in (releases, os.path.dirname(f"{folder}/{SCRIPT}")):
         files.remove_empty_folder(emptied)
+
+
+def _remove_release(releases: str, name: str) -> None:
+    """Remove a release as root and without following links, because root may own it inside a user's folder."""
+    with files.open_folder(releases) as folder, acting_as(ROOT):
+        if os.geteuid() == 0 and os.fstat(folder.descriptor).st_uid != folder.actor.uid:
+            raise PermissionError(errno.EPERM, "a user's link points to it", releases)
+        shutil.rmtree(f"/proc/self/fd/{folder.descriptor}/{name}", ignore_errors=True)

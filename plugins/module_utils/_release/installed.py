@@ -25,7 +25,6 @@ IMPORT_TIMEOUT = 30.0
 REMOTE_TIMEOUT = 15.0
 MANIFEST_FILE = "RELEASE.json"
 MANIFEST_LIMIT = 32 * 1024 * 1024
-DIGEST_TIMEOUT = 5.0
 # At most this many changed files are listed.
 MAX_REPORTED_CHANGES = 20
 # These match code that notifies systemd directly, and imports of packages that do so.
@@ -207,6 +206,13 @@ def read_manifest(files: Files, folder: str) -> dict[str, t.Any]:
     return content if isinstance(content.get("release"), str) else {}
 
 
+def deployed_paths(files: Files, path: str) -> set[str]:
+    """Return the names in a folder that releases before 4.0.0 have used for code from the controller and its data."""
+    manifests = [read_manifest(files, f"{path}/releases/{name}") for name in files.names(f"{path}/releases")]
+    deployed = [manifest for manifest in manifests if manifest.get("kind") == "source"]
+    return {str(name).partition("/")[0] for item in deployed for name in ("releases", *item.get("shared", ()))}
+
+
 def _parse_object(text: str | None) -> dict[str, t.Any]:
     try:
         parsed = json.loads(text or "")
@@ -278,20 +284,6 @@ def clean_environment() -> dict[str, str]:
     """Return an environment for git and a node's interpreter, without the variables that change what they load."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("GIT_", "PYTHON"))}
     return {**environment, "LC_ALL": "C", "HOME": "/nonexistent"}
-
-
-def files_changed_in_release(files: Files, folder: str) -> list[str] | None:
-    """List the files of a release that were changed or removed since its installation, or None without digests.
-
-    Raises TimeoutError.
-    """
-    digests = read_manifest(files, folder).get("files")
-    if not isinstance(digests, dict):
-        return None
-    # Each value is `[sha256, executable]` or just the digest.
-    expected = {name: entry[0] if isinstance(entry, list) and entry else entry for name, entry in digests.items()}
-    actual = files.digests(folder, expected, DIGEST_TIMEOUT)
-    return [name for name, sha256 in sorted(expected.items()) if actual.get(name, "gone") not in (None, sha256)]
 
 
 def interpreter(

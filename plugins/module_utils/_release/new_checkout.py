@@ -23,7 +23,7 @@ from .._node import command, secrets
 from .._node.changes import Change, with_kinds
 from .._node.files import Files
 from .._ringrift.layout import SCRIPT, STATE_FOLDER
-from . import new_environment, pythons
+from . import installed, new_environment, pythons
 from .layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, UNFINISHED, ReleaseError
 from .new_programs import FailureCause, InstallationError, Programs, cause_of
 from .repository import Repository, listed
@@ -82,6 +82,7 @@ def unknown_files(files: Files, root: str, folder: str) -> list[str]:
     if files.exists(f"{root}/{UNFINISHED}"):
         return []
     known = {folder, f"{root}/lost+found", *(f"{parent}/{name}" for parent in (root, folder) for name in _DATA_FOLDERS)}
+    known.update(f"{folder}/{name}" for name in installed.deployed_paths(files, folder))
     entries = {f"{parent}/{name}" for parent in (root, folder) for name in files.names(parent)}
     return sorted(os.path.relpath(entry, root) for entry in entries - known)
 

@@ -7,7 +7,7 @@ A requirements file often lists more than the orchestrator needs, and RingRift's
 requirement that the node already lacks with its current code never blocks the new code.
 
 The interpreter runs `requirements_program.py`. Lines that only an installer understands (URLs, paths, constraint files,
-dependencies of extras) are reported as `unread`, not as errors.
+dependencies of extras) are skipped.
 """
 
 from __future__ import annotations
@@ -42,13 +42,6 @@ _SOURCE_OPTION = re.compile(
 _OTHER_OPTION = re.compile(r"^(--require-hashes|--use-feature)\b")
 
 
-class RequirementsReport(t.TypedDict):
-    """The files that were read, and the lines that can't be checked."""
-
-    checked: list[str]
-    unread: list[str]
-
-
 class Requirements(t.NamedTuple):
     """The content of the requirements files of one version of the code."""
 
@@ -57,8 +50,6 @@ class Requirements(t.NamedTuple):
     # The arguments of `pip install` that choose where packages come from.
     pip_options: list[str]
     files: list[str]
-    # The lines that include a file that can't be read.
-    unread: list[str]
 
 
 class Interpreter(t.NamedTuple):
@@ -87,22 +78,21 @@ def read_requirements(names: t.Iterable[str], read_file: ReadFile, folder: str) 
 
     `read_file` returns the text of a file relative to `folder`, or None. The files in `names` may be missing.
     """
-    found = Requirements({}, [], [], [])
-    queue = [(posixpath.normpath(name), "") for name in names]
+    found = Requirements({}, [], [])
+    queue = [posixpath.normpath(name) for name in names]
     while queue:
-        name, include_line = queue.pop(0)
+        name = queue.pop(0)
         if name in found.files:
             continue
         text = None if name.startswith("/") else read_file(name)
         if text is None:
-            found.unread.extend([include_line] if include_line else [])
             continue
         found.files.append(name)
         for number, line in _lines(text):
             location, include, option = f"{name}:{number}", _INCLUDE.match(line), _SOURCE_OPTION.match(line)
             if include:
                 included_name = posixpath.join(posixpath.dirname(name), include.group(1).strip("'\" "))
-                queue.append((posixpath.normpath(included_name), f"{location}: {line}"))
+                queue.append(posixpath.normpath(included_name))
             elif option:
                 found.pip_options.extend(_pip_option(option[1], option[2], posixpath.dirname(f"{folder}/{name}")))
             elif not _OTHER_OPTION.match(line):
@@ -117,14 +107,6 @@ def _pip_option(option: str, rest_of_line: str, folder: str) -> list[str]:
     if option in ("-f", "--find-links") and values and "://" not in values[0]:
         values[0] = posixpath.normpath(posixpath.join(folder, values[0]))
     return [option, *values]
-
-
-def read_folder(names: t.Iterable[str], folder: str) -> Requirements:
-    """Read the requirements files of the code in a folder. Files outside it are not read."""
-    files = Files("/")
-    return read_requirements(
-        names, lambda name: None if name.startswith("..") else files.text(f"{folder}/{name}"), folder
-    )
 
 
 def without_password(text: str) -> str:
@@ -152,22 +134,19 @@ def kept_packages(statuses: t.Iterable[RequirementStatus]) -> dict[str, str]:
     return {name: version for name, version in versions.items() if version and (name in _PYTORCH or keeps_numpy)}
 
 
-def check_update(
-    path: str, interpreter: Interpreter, current: Requirements | None, new: Requirements, revision: str | None = None
-) -> RequirementsReport:
-    """Check that the interpreter has what the new code in `path`, or at a `revision` of it, needs beyond the current.
+def check_update(path: str, interpreter: Interpreter, current: Requirements, new: Requirements, revision: str) -> None:
+    """Check that the interpreter has what a `revision` of the checkout in `path` needs beyond the current one.
 
-    `current` is None if the node has no code to compare with. Raises ReleaseError if a package is missing or has the
-    wrong version, and if the check itself fails.
+    Raises ReleaseError if a package is missing or has the wrong version, and if the check itself fails.
     """
     if not new.lines:
-        return {"checked": new.files, "unread": new.unread}
-    current_lines = list(current.lines.values()) if current else []
+        return
+    current_lines = list(current.lines.values())
     try:
         folders = installed.package_folders(Files("/"), path, interpreter.executable, interpreter.paths)
-        # The interpreter works, and unchanged lines block nothing. Only a release reports those that can't be checked.
-        if revision and set(new.lines.values()) <= set(current_lines):
-            return {"checked": new.files, "unread": new.unread}
+        # The interpreter works, and unchanged lines block nothing.
+        if set(new.lines.values()) <= set(current_lines):
+            return
         lines = [*_PYTORCH, "numpy", *current_lines, *new.lines.values()]
         statuses = _statuses(path, interpreter.executable, folders.search, lines)
         kept, statuses = kept_packages(filter(None, statuses[: len(_PYTORCH) + 1])), statuses[len(_PYTORCH) + 1 :]
@@ -186,8 +165,7 @@ def check_update(
             )
             pins = [f"{name}=={version}" for name, version in kept.items()]
             install = _install_command(path, interpreter, folders, [*new.pip_options, *dict.fromkeys(wanted), *pins])
-            subject = f"{path} at revision {revision}" if revision else path
-            raise _refusal(subject, interpreter.executable, needed, new, install)
+            raise _refusal(f"{path} at revision {revision}", interpreter.executable, needed, new, install)
     except TimeoutError as exc:
         raise ReleaseError(
             f"the requirements of {path} can't be checked: {exc}; try again when it is less busy"
@@ -197,8 +175,6 @@ def check_update(
             f"{path} can't be checked with {interpreter.executable}: {exc}; "
             "choose another interpreter with orchestrator_python"
         ) from exc
-    uncheckable = [f"{location}: {new.lines[location]}" for location, status in new_statuses.items() if not status]
-    return {"checked": new.files, "unread": new.unread + uncheckable}
 
 
 def _statuses(

@@ -10,7 +10,8 @@ import typing as t
 
 from .._generation import store
 from .._node import launch
-from .._release import embedded
+from .._node.files import Files
+from .._release import embedded, installed
 from .._ringrift.launch import COORDINATOR_VARIABLE, GENERATION_VARIABLE
 from .._starts.environment_files import is_true
 from . import local_processes
@@ -78,7 +79,9 @@ class RestoringStart(Start):
         options = self.node.parameters["restore"]
         removed = [change["path"] for change in files["files"] if change["action"] == "removed"]
         self._embedded_folder = embedded.folder_among(removed)
-        if self._embedded_folder:
+        unlinked = [path.removesuffix("/current") for path in removed if path.endswith("/current")]
+        if self._embedded_folder or any(installed.deployed_paths(Files(), folder) for folder in unlinked):
+            # The code that has run is taken away too, and the node may have no other.
             self._must_respond = bool((files.get("situation") or {}).get("answered"))
         elif options and "code" in (options.get("retain") or ()) and self.node.progress.previous:
             # Only the startup is taken away, so a node that has run must not end up stopped.

@@ -179,10 +179,6 @@ _ANSIBLE_OPTIONS = (
 )
 # Variables of the inventory and the role that look like misspelt settings.
 NOT_SETTINGS = ("p2p_provider", "p2p_pauses")
-EMBEDDED_IS_REMOVED = (
-    "The embedded orchestrator was removed in 2.0.0. Delete the setting, and run "
-    "`ansible-playbook ringrift.p2p.uninstall` on the nodes that still have that orchestrator."
-)
 
 
 def to_builtin(value: object) -> t.Any:
@@ -266,8 +262,6 @@ def _is_number(option: OptionSpec) -> bool:
 
 
 def _type_error(name: str, value: t.Any, option: OptionSpec) -> str:
-    if name == "orchestrator_source" and str(value).strip().lower() == "embedded":
-        return f"orchestrator_source can't be embedded. {EMBEDDED_IS_REMOVED}"
     kind = option.get("type", "raw")
     if "choices" in option:
         suggestions = NameMatcher(option["choices"]).match(str(value)).suggestions

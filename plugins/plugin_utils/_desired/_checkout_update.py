@@ -41,10 +41,10 @@ def requested_branch(remote: RemoteRevision) -> str | None:
     return reference.removeprefix(BRANCH_PREFIX) if reference.startswith(BRANCH_PREFIX) else None
 
 
-def alignment(settings: NodeSettings, observation: Observation, leaders: VersionText | None) -> CodeUpdate | None:
+def alignment(observation: Observation, leaders: VersionText | None) -> CodeUpdate | None:
     """Return the repair of a node that has the leader's commit, but would get no work with its own version text."""
     revision = observation["orchestrator"]["revision"]
-    if settings["source"] != "present" or not (leaders and leaders.names(revision)) or _has_stale_files(observation):
+    if not (leaders and leaders.names(revision)) or _has_stale_files(observation):
         return None
     if not _lacks_text(observation, leaders):
         return None
@@ -79,22 +79,17 @@ def code_update(
     revisions: t.Mapping[str, RemoteRevision],
     preview: UpdatePreview | None = None,
     leaders: VersionText | None = None,
-) -> CodeUpdate | None:
-    """Return the update of a node's checkout, or None if it gets releases instead.
+) -> CodeUpdate:
+    """Return the update of a node's checkout.
 
     `revisions` comes from `agreed_revisions`. `leaders` is the leader's version text, if the workers need that.
     """
-    if settings["source"] != "present":
-        return None
     software, desired = observation["orchestrator"], revisions.get(settings["revision"])
     revision, reference = (desired["revision"], desired["reference"]) if desired else (None, None)
     refusal = observation["offered"]["error"] if observation["offered"] else None
     if revision and not reference and software["revision"]:
         # Another node has resolved a short commit ID, so this one need not.
         refusal = None
-    if software["release"] and software["folder"] != software["path"]:
-        advice = "`ansible-playbook ringrift.p2p.rollback` returns to the checkout"
-        refusal = f"it runs the release {software['release']}, not its checkout; {advice}"
     if preview and preview["revision"] == revision:
         refusal = refusal or preview["error"] or None
     branch = requested_branch(desired) if desired else None

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compute the desired state of a node: its files, its service and its releases.
+"""Compute the desired state of a node: its files and its service.
 
 This module is pure, except that it reads the collection's roles. `_pending` compares a desired state with the node.
 """
@@ -30,7 +30,6 @@ from . import (
     _drop_in,
     _earlier_release,
     _firewall,
-    _installs,
     _migrations,
     _operator_settings,
     _original_command,
@@ -40,8 +39,7 @@ from . import (
     _rendering,
 )
 from ._node_settings import DEFAULT_PYTHON
-from ._source_tree import PackedRelease
-from ._types import Generation, NodeSettings, ProcessDependencies, ReleaseArguments
+from ._types import Generation, NodeSettings, ProcessDependencies
 
 ON_START_HOOK = f"if [ -x {_paths.ON_START} ]; then\n    {_paths.ON_START} || true\nfi\n"
 # The prefix of each generation's identity, with systemd and in containers. It has to change whenever
@@ -75,8 +73,6 @@ class DesiredNode:
     plan: NodePlan
     observation: Observation
     hosts_content: str
-    # The release that `_source_release` has made if `source` is `git` or `local`.
-    deployment: PackedRelease | None = None
     # All files are written, even if those on the node could be kept.
     rewrite: bool = False
     # Its restart starts a commit that no run has checked out, and that has not been tried.
@@ -99,14 +95,6 @@ class DesiredNode:
         self.secret_environment = {
             name: value for name, value in settings["environment"].items() if not _secrets.may_show(name, str(value))
         }
-
-        # The link to the active release.
-        self.current = f"{settings['path']}/current"
-        self.current_folder = self.software["folder"] or self.software["path"] or settings["path"]
-        # With `present`, the node may already run a release. It keeps that release.
-        self.runs_release = bool(self.deployment) or (
-            settings["source"] == "present" and self.current_folder == self.current and bool(self.software["release"])
-        )
 
         self.allowed = settings["allowed"]
         # Without systemd, the machine is a provider's container, and can't have a firewall.
@@ -131,32 +119,17 @@ class DesiredNode:
         port = self.plan["advertise_port"]
         return _original_command.arguments(self.settings, self.observation, self.original_startup, port)
 
-    def _working_directory(self) -> str:
-        """Return the working directory. The original one is kept, because it contains the orchestrator's state."""
-        return self.current if self.runs_release else self.original_startup["directory"] or self.settings["path"]
-
-    def state_dir(self) -> str | None:
-        """Return the folder of the orchestrator's state if a release changes the working directory that has it."""
-        if not self.deployment or STATE_DIR_VARIABLE in self.original_startup["environment"]:
-            return None
-        folder = self.original_startup["directory"] or self.settings["path"]
-        if folder == self.current and self.software["release"]:
-            folder = f"{self.settings['path']}/releases/{self.software['release']}"
-        return f"{folder}/{STATE_FOLDER}"
-
     def written_paths(self) -> list[str]:
         """Return the paths that the orchestrator writes to. It can't start if another user owns one of them."""
         configured = {**self.original_startup["environment"], **self.settings["environment"]}.get(STATE_DIR_VARIABLE)
-        state = str(configured or self.state_dir() or f"{self._working_directory()}/{STATE_FOLDER}")
+        directory = self.original_startup["directory"] or self.settings["path"]
+        state = str(configured or f"{directory}/{STATE_FOLDER}")
         data, locks, logs = (f"{self.settings['path']}/{name}" for name in ("data", "data/coordination", "logs"))
         return [data, locks, logs, f"{locks}/{CLAIM}", f"{locks}/{ORCHESTRATOR_LOCK}", state, f"{state}/*.db"]
 
     def environment(self) -> dict[str, str]:
         """Return the managed variables and the operator's, without seeds and secrets."""
-        folder = self.current if self.runs_release else _original_command.new_folder(self.settings, self.observation)
-        variables = _original_command.environment(
-            self.name, self.settings, self.plan, self.observation, folder=folder, state_dir=self.state_dir()
-        )
+        variables = _original_command.environment(self.name, self.settings, self.plan, self.observation)
         return {name: value for name, value in variables.items() if name not in self.secret_environment}
 
     # --- what differs between the kinds of node ---
@@ -171,20 +144,10 @@ class DesiredNode:
             "port": int(self.settings["port"]),
         }
 
-    def releases_to_install(self) -> list[ReleaseArguments]:
-        """Return the arguments of `orchestrator_release` for each release that the node lacks."""
-        if self.files_are_current:
-            return []
-        return _installs.missing_releases(self.settings, self.observation, self.deployment)
-
     def refusals(self) -> list[str]:
         """Return why the node is skipped, one sentence for each reason."""
-        settings, observation = self.settings, self.observation
-        reasons = _refusals.common(settings, observation, bool(settings["cluster_token"] or self.secret_environment))
-        changed = self.deployment and _refusals.local_changes(
-            settings, observation, self.deployment["release"], self.current_folder
-        )
-        return [*reasons, changed] if changed else reasons
+        has_secrets = bool(self.settings["cluster_token"] or self.secret_environment)
+        return _refusals.common(self.settings, self.observation, has_secrets)
 
     # --- files ---
 
@@ -224,20 +187,16 @@ class DesiredNode:
 
     def _links(self) -> list[FileEntry]:
         unit = _drop_in.persistent_unit(self.observation) or _paths.UNIT
-        links = [(_paths.ENABLED_LINK, unit)] if self.systemd else []
-        release = self.release()
-        links += [(self.current, f"releases/{release}")] if release else []
-        return [{"path": path, "link": target} for path, target in links]
+        return [{"path": _paths.ENABLED_LINK, "link": unit}] if self.systemd else []
 
     def _seed_edits(self) -> list[FileEntry]:
         """Return the edits of seed lists in source files.
 
-        A release is never edited, because its digest would change. In a checkout that gets updates, an edit would be
-        lost. In both cases the seeds on the command line and in the environment are enough, because they are dialled
-        first. Today's RingRift is never edited, because it can't use public seeds.
+        In a checkout that gets updates, an edit would be lost. The seeds on the command line and in the environment
+        are enough, because they are dialled first. Today's RingRift is never edited, because it can't use public seeds.
         """
         peers = [] if _features.of(self.observation).listens_on_tailscale_only else self.plan["peers"]
-        if self.runs_release or self.code_update or self.software["self_updating"] or not peers:
+        if self.code_update or self.software["self_updating"] or not peers:
             return []
         editable = [literal["file"] for literal in self.observation["seeds"]["literals"] if not literal["refusal"]]
         return [{"path": path, "seeds": list(peers)} for path in dict.fromkeys(editable)]
@@ -246,18 +205,11 @@ class DesiredNode:
         """Return the most permissive mode for each file that holds secrets."""
         return {original_command.SETTINGS: "0640", **{entry["path"]: "0600" for entry in self.secrets()}}
 
-    def release(self) -> str | None:
-        """Return the release to run."""
-        return (self.deployment or self.software)["release"] if self.runs_release else None
-
-    def _identity(self, release: str | None) -> str:
+    def _identity(self) -> str:
         """Return the identity of the generation."""
-        return (
-            self.identity_prefix
-            + _rendering.digest(json.dumps(self.depends_on(release), sort_keys=True, default=str))[:14]
-        )
+        return self.identity_prefix + _rendering.digest(json.dumps(self.depends_on(), sort_keys=True, default=str))[:14]
 
-    def depends_on(self, release: str | None) -> ProcessDependencies:
+    def depends_on(self) -> ProcessDependencies:
         """Return the values that the running process depends on."""
         settings, plan = self.settings, self.plan
         # These switches may wait for the next start, unless the operator has set them as variables.
@@ -279,7 +231,8 @@ class DesiredNode:
             "limits": [settings["sandbox"], self.has_firewall, []],
             "locks": settings["stale_lock_paths"],
             "secrets": [[_with_former_path(entry["path"]), _rendering.digest_of(entry)] for entry in self.secrets()],
-            "release": release,
+            # Earlier releases had the ID of deployed code here.
+            "release": None,
             "hosts_file": plan["hosts_digest"],
             # The hosts file is read at each start, and only its voters matter.
             "voters": plan["voters"],
@@ -303,12 +256,9 @@ class DesiredNode:
         is_current = generation.startswith(self.identity_prefix)
         if is_current and not has_file(self.observation, original_command.PATH):
             return False
-        release = self.release()
         if is_current:
-            return bool(generation == self._identity(release))
+            return bool(generation == self._identity())
         if not _earlier_release.runs_with(generation, self.observation):
-            return False
-        if release and release != self.software["release"]:
             return False
         return not _earlier_release.differences(self._layout(), self.secrets(), self.observation)
 
@@ -344,10 +294,7 @@ class DesiredNode:
         """
         settings, files_are_current = self.settings, self.files_are_current
         rendered, secrets, links = self.rendered(), self.secrets(), self._links()
-        release = self.release()
-        generation = (self.observation["written"]["generation"] if files_are_current else None) or self._identity(
-            release
-        )
+        generation = (self.observation["written"]["generation"] if files_are_current else None) or self._identity()
         for entry in rendered:
             if entry["path"] == original_command.SETTINGS:
                 labels = f"{SETTINGS_VARIABLE}={_operator_settings.digest(settings)}\n"
@@ -398,7 +345,6 @@ class DesiredNode:
                 "files": digests,
                 "modes": {} if files_are_current else self._modes(),
                 "generation": generation,
-                "release": release,
                 "revision": self.requested_commit(),
                 "version": self.code_update["version"] if self.code_update and self.update_due else None,
             },

@@ -1,35 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compute what a run does on a node before it writes files: install code, and clear stale locks."""
+"""Compute what a run does on a node before it writes files: fetch code, and clear stale locks."""
 
 from ...module_utils._observation.schema import Observation
 from . import _paths
-from ._source_tree import PackedRelease
-from ._types import CheckoutArguments, LockArguments, NodeSettings, ReleaseArguments
-
-
-def missing_releases(
-    settings: NodeSettings, observation: Observation, deployment: PackedRelease | None
-) -> list[ReleaseArguments]:
-    """Return the arguments of `orchestrator_release` for each release that the node lacks."""
-    software = observation["orchestrator"]
-    if not deployment or software["release"] == deployment["release"]:
-        return []
-    return [
-        {
-            "root": settings["path"],
-            "release": deployment["release"],
-            "bundle": deployment["path"],
-            "sha256": deployment["sha256"],
-            "owner": settings["user"],
-            "shared": list(settings["shared_paths"]),
-            "interpreter": settings["python"],
-            "requirements": list(settings["requirements_files"]),
-            "import_folders": software["imports"]["folders"],
-            "user_base": software["imports"]["user_base"],
-        }
-    ]
+from ._types import CheckoutArguments, LockArguments, NodeSettings
 
 
 def checkout_update(settings: NodeSettings, observation: Observation) -> CheckoutArguments | None:

@@ -58,7 +58,6 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
         if settings.get(name) in (None, ""):
             settings[name] = next((candidate for candidate in candidates if candidate not in (None, "")), None)
 
-    set_default("source", "present")
     set_default("revision", "main")
     ssh_user = None if host["ssh_user"] == _providers.DEFAULT_USERS.get(provider) else host["ssh_user"]
     # The user is kept, because it owns the files that the orchestrator has written.

@@ -37,7 +37,7 @@ def untested_changes(settings: NodeSettings, generation: Generation, observation
     running, written, software = observation["running"], observation["written"], observation["orchestrator"]
     target = generation["target"]
     revision = software["running_revision"] or software["revision"]
-    has_new_code = target["revision"] not in (None, revision) or target["release"] not in (None, software["release"])
+    has_new_code = target["revision"] not in (None, revision)
     last = running if running["pid"] else written
     known = last["environment"].get(SETTINGS_VARIABLE)
     # Without a digest, the process has its original startup configuration or that of an earlier release.

@@ -39,7 +39,7 @@ _NO_ZOMBIE_CHECK = "--no-zombie-check"
 
 
 def new_folder(settings: NodeSettings, observation: Observation) -> str | None:
-    """Return the folder in which a node without a release should run its command, or None to keep the current one."""
+    """Return the folder in which a node should run its command, or None to keep the current one."""
     path, running = settings["path"], observation["running"]
     script = next((argument for argument in running["argv"] if argument.endswith(posixpath.basename(SCRIPT))), None)
     current = observation["orchestrator"]["path"]
@@ -64,19 +64,9 @@ def overridden_voters(settings: NodeSettings, observation: Observation) -> list[
     ][:1]
 
 
-def environment(
-    node_id: str,
-    settings: NodeSettings,
-    plan: NodePlan,
-    observation: Observation,
-    *,
-    folder: str | None,
-    state_dir: str | None,
-) -> dict[str, str]:
-    """Return the managed variables, without seeds. An empty value overrides the variable of the original command.
-
-    `folder` and `state_dir` are None unless they change.
-    """
+def environment(node_id: str, settings: NodeSettings, plan: NodePlan, observation: Observation) -> dict[str, str]:
+    """Return the managed variables, without seeds. An empty value overrides the variable of the original command."""
+    folder = new_folder(settings, observation)
     variables = {
         NODE_ID_VARIABLE: node_id,
         COORDINATOR_VARIABLE: "true" if plan["coordinator"] else "",
@@ -95,7 +85,6 @@ def environment(
         RAFT_VARIABLE: "false" if plan["without_raft"] else None,
         **dict.fromkeys(HEALER_SWITCHES, "0" if plan["coordinator"] and not settings["remote_healers"] else None),
         **_work_switches.desired(settings["autostart"], observation),
-        STATE_DIR_VARIABLE: state_dir,
         original_command.PYTHON_VARIABLE: settings["python"] if "python" in settings["asked"] else None,
         _saved_command.CORRECTED_VARIABLE: "1" if _saved_command.needs_restart(observation) else None,
         "PYTHONPATH": folder,

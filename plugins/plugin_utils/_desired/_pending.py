@@ -17,8 +17,6 @@ if t.TYPE_CHECKING:
 def requested_changes(node: DesiredNode) -> list[str]:
     """Return the requested changes that the node lacks. They are a reason to change even a connected node."""
     changes = ["update"] if node.update_due else []
-    if node.deployment and node.deployment["release"] != node.software["release"]:
-        changes.append("source")
     generation = node.observation["running"]["generation"]
     if generation is None:
         changes += ["restart"] * _migrations.awaits_restart(node.observation)
@@ -51,14 +49,13 @@ def files_may_wait(node: DesiredNode) -> bool:
         candidate["pid"] == running["pid"] and candidate["service"] for candidate in node.observation["processes"]
     )
     has_managed_startup = service["manager"] == "systemd" or bool(running["generation"])
-    return belongs_to_service and has_managed_startup and not (node.update_due or node.deployment)
+    return belongs_to_service and has_managed_startup and not node.update_due
 
 
 def is_applied(node: DesiredNode) -> bool:
     """Return whether the node already has everything that affects its process."""
     target = node.generation["target"]
-    has_release = node.software["release"] == target["release"] and not node.update_due
-    return has_release and all(
+    return not node.update_due and all(
         file_digest(node.observation, path) == sha256
         for path, sha256 in target["files"].items()
         if path in _paths.MANAGED and path != firewall.MEMBERS_FILE

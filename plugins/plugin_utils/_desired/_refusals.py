@@ -23,29 +23,3 @@ def common(settings: NodeSettings, observation: Observation, has_secrets: bool) 
     if update and update["refusal"]:
         reasons.append(f"its code can't be updated: {update['refusal']}")
     return reasons
-
-
-def local_changes(settings: NodeSettings, observation: Observation, release: str, folder: str) -> str | None:
-    """Return a refusal if `release` would replace code in `folder` that was, or may have been, changed on the node."""
-    if settings["local_changes"] != "report":
-        return None
-    software = observation["orchestrator"]
-    if software["release"] == release and folder == f"{settings['path']}/current":
-        return None
-    alternatives = (
-        "or deploy anyway with orchestrator_local_changes=leave, or keep the node's code with "
-        "orchestrator_source=present"
-    )
-    if software["dirty"]:
-        changed = ", ".join(software["changes"])
-        return (
-            f"tracked files below {folder} are changed on the node ({changed}), and {release} would "
-            f"run without these changes: commit them to the deployed source, {alternatives}"
-        )
-    error = observation["errors"].get("orchestrator")
-    if error and software["dirty"] is None:
-        return (
-            f"it is unknown whether files below {folder} are changed on the node, because a probe "
-            f"failed ({error}): run again, {alternatives}"
-        )
-    return None

@@ -39,7 +39,6 @@ def unmet_options(requested: t.Container[str], settings: NodeSettings, observati
             is_switched_on(switches.get(name)) == settings["autostart"]
             for name in set(WORK_SWITCHES).difference(variables)
         ),
-        "source": settings["source"] == "present",
         "cluster_token": process.fingerprint(settings["cluster_token"]) == observation["token"]["fingerprint"],
         "consensus": has_variables,
         "environment": has_variables,

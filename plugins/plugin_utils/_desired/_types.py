@@ -21,9 +21,6 @@ class AllowedSources:
     unknown: list[str]
 
 
-Source = t.Literal["present", "git", "local"]
-
-
 class ProviderPathUsage(t.NamedTuple):
     """How the nodes of one provider set --ringrift-path."""
 
@@ -79,7 +76,7 @@ class ProcessDependencies(t.TypedDict):
     limits: list[object]
     locks: list[str]
     secrets: list[list[str]]
-    release: str | None
+    release: None
     hosts_file: str
     voters: list[str]
 
@@ -87,15 +84,9 @@ class ProcessDependencies(t.TypedDict):
 class RoleOptions(t.TypedDict):
     """The options of the role `orchestrator`, without their prefix, after defaults have been applied."""
 
-    source: Source
     repository: str
     revision: str
-    repository_key_file: str
-    verify_tag: bool
-    local_path: str
-    shared_paths: list[str]
     requirements_files: list[str]
-    local_changes: t.Literal["report", "leave"]
     user: str
     path: str
     port: int
@@ -109,7 +100,6 @@ class RoleOptions(t.TypedDict):
     reset_leader: bool
     cluster_token: str
     hosts_content: str | None
-    cache_dir: str
     keep_generations: int
     # With None, the node's unit keeps its own value.
     restart_seconds: int | None
@@ -151,7 +141,6 @@ class DesiredFiles(t.TypedDict):
     # The most permissive mode that each path may have.
     modes: dict[str, str]
     generation: str
-    release: str | None
     # The revision that its checkout should have. None accepts any revision.
     revision: str | None
     # The version text that it has yet to get.
@@ -168,22 +157,6 @@ class Generation(t.TypedDict):
     secrets: list[str]
     remove: list[str]
     target: DesiredFiles
-
-
-class ReleaseArguments(t.TypedDict):
-    """Arguments of the module `orchestrator_release`."""
-
-    root: str
-    release: str
-    # The archive, and its digest.
-    bundle: str
-    sha256: str
-    owner: str
-    shared: list[str]
-    interpreter: str
-    requirements: list[str]
-    import_folders: list[str]
-    user_base: str | None
 
 
 class CheckoutArguments(t.TypedDict):

@@ -91,6 +91,12 @@ def has_embedded(observation: Observation) -> bool:
     return observation["orchestrator"]["kind"] == "embedded"
 
 
+def has_deployed_code(observation: Observation) -> bool:
+    """Return whether the node runs code that a release before 4.0.0 has copied from the controller."""
+    software = observation["orchestrator"]
+    return has_code(observation) and bool(software["release"]) and software["folder"] == f"{software['path']}/current"
+
+
 def has_orchestrator(observation: Observation) -> bool:
     """Return whether an orchestrator is installed or running on the node."""
     return bool(observation["orchestrator"]["kind"] or orchestrator_processes(observation))

@@ -16,7 +16,7 @@ Cause = t.Literal[
     "NO_ORCHESTRATOR.new", "NO_ORCHESTRATOR.lacks_tools", "NO_ORCHESTRATOR.no_repository", "NO_ORCHESTRATOR.unfinished",
     "NO_ORCHESTRATOR.shared_folder", "NO_ORCHESTRATOR.folder", "NO_ORCHESTRATOR.disk", "NO_ORCHESTRATOR.network",
     "NO_ORCHESTRATOR.access", "NO_ORCHESTRATOR.revision", "NO_ORCHESTRATOR.python", "NO_ORCHESTRATOR.packages",
-    "NO_ORCHESTRATOR.pytorch", "NO_ORCHESTRATOR.key_file", "NO_ORCHESTRATOR.token",
+    "NO_ORCHESTRATOR.pytorch", "NO_ORCHESTRATOR.token", "DEPLOYED_CODE",
     "NO_ORCHESTRATOR.voter", "SAME_MACHINE", "STARTED_ELSEWHERE", "NOT_STARTED", "BUSY", "PAUSED",
     "MAINTENANCE.by_setting", "MAINTENANCE.by_file", "MAINTENANCE.forgotten_file", "EMBEDDED_ORCHESTRATOR",
 ]  # fmt: skip
@@ -153,10 +153,6 @@ CAUSES: dict[Cause, Entry] = {
         "Give its user a deploy key, or set `orchestrator_repository` to a URL that it can read. The other nodes' "
         "credential is not copied.",
     ),
-    "NO_ORCHESTRATOR.key_file": _cannot_install(
-        "`orchestrator_repository_key_file` is set, and no run copies a private key to a node",
-        "Remove that setting. If the repository is private, give the machine's user a deploy key.",
-    ),
     "NO_ORCHESTRATOR.token": _cannot_install(
         "the machine would lack the cluster's token",
         "Copy a node's /etc/ringrift/cluster_auth_token to this machine, or set `orchestrator_cluster_token`.",
@@ -188,8 +184,16 @@ CAUSES: dict[Cause, Entry] = {
         "low",
         "The orchestrator runs outside the node's process tree, for example in a container",
         "Manage it where it was started. Runs skip the node.",
-        "To let runs manage it, stop it there and set `orchestrator_source` for the node.",
+        "To let runs manage it, stop it there and run `stabilize` with `-l` for the node.",
         first=node_command("ss -ltnp", "reads"),
+    ),
+    "DEPLOYED_CODE": Entry(
+        "high",
+        "The node runs code that an earlier release has deployed from the controller, so runs skip it",
+        "Run `ansible-playbook ringrift.p2p.uninstall -l <node>`, and then "
+        "`ansible-playbook ringrift.p2p.stabilize -l <node>`, which gives it a git checkout.",
+        "Its data, models and logs stay. It must be able to read the repository.",
+        first=UNINSTALL.limited_to("NODE"),
     ),
     "EMBEDDED_ORCHESTRATOR": Entry(
         "high",

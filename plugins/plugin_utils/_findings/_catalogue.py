@@ -71,7 +71,13 @@ TOPICS = (
 )  # fmt: skip
 CAUSES: dict[Cause, Entry] = {cause: entry for topic in TOPICS for cause, entry in topic.CAUSES.items()}
 # No rule reports these any more. Mutes and stored alerts may still contain them, so no new cause may take their names.
-RETIRED_CAUSES = ("NO_WORK.no_games", "NO_WORK.models_missing", "VOTER_NOT_VOTING", "WORK_STUCK.no_results")
+RETIRED_CAUSES = (
+    "NO_ORCHESTRATOR.key_file",
+    "NO_WORK.no_games",
+    "NO_WORK.models_missing",
+    "VOTER_NOT_VOTING",
+    "WORK_STUCK.no_results",
+)
 
 
 def code_of(cause: Cause) -> Code:

@@ -23,7 +23,7 @@ from .._base._request import StoredRequest
 from .._base._settings import Settings
 from .._base._task_results import RestartResult
 from .._desired._operator_settings import Change
-from .._desired._types import CheckoutArguments, LockArguments, PlannedInstallation, ReleaseArguments
+from .._desired._types import CheckoutArguments, LockArguments, PlannedInstallation
 from .._diagnosis._activity import Activity
 from .._diagnosis._types import DiagnosisSummary
 from .._hosts_file._hosts_edit import Edits
@@ -164,7 +164,6 @@ class NodeWork(_NodeWork, total=False):
     keep: int
     writable_by: WritableBy
     situation: Situation
-    installs: list[ReleaseArguments]
     fetches: CheckoutArguments | None
     stale_locks: LockArguments | None
     untested: UntestedOptions | None

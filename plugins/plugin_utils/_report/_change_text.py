@@ -33,7 +33,6 @@ WORDS: dict[ChangeKind, str] = {
     "leader_cleared": "cleared the former leader on",
     "protected": PROTECTED,
     "supervisor_replaced": "replaced the supervisor of",
-    "release_installed": "installed a release on",
     "started": STARTED,
     "restarted": RESTARTED,
     "restarted_losing_model": RESTARTED,

@@ -163,7 +163,6 @@ def _steps(name: str, run_plan: RunPlan, observation: Observation | None, wave_o
     if work["overlay"]:
         steps.append("start the Tailscale daemon")
     if name in run_plan["configure"]:
-        steps += [f"install release {item['release']}" for item in work["installs"]]
         paths = [item["path"] for item in work["files"] if not is_up_to_date(item, observation)]
         steps.append(f"write generation {work['generation']}: {_text.join_names(paths, 12) or 'its records'}")
         if work["fetches"]:

@@ -42,7 +42,7 @@ def collect(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], policy: 
             continue
         if name in in_waves and is_restarted(name, run_plan, observation):
             restarts.append(name)
-        if name in restarts or work.get("fetches") or work.get("installs"):
+        if name in restarts or work.get("fetches"):
             commits[name] = _code_afterwards(work, observation)
     for name, installation in run_plan.get("installations", {}).items():
         restarts.append(name)
@@ -72,12 +72,10 @@ def is_restarted(name: str, run_plan: RunPlan, observation: Observation) -> bool
 
 
 def _code_afterwards(work: NodeWork, observation: Observation) -> str | None:
-    """Return the commit or release that a node gets. Without an update, a restart loads what is on its disk."""
+    """Return the commit that a node gets. Without an update, a restart loads what is on its disk."""
     if checkout := work.get("fetches"):
         return checkout["revision"]
-    if releases := work.get("installs"):
-        return releases[-1]["release"]
-    return observation["orchestrator"]["release"] or observation["orchestrator"]["revision"]
+    return observation["orchestrator"]["revision"]
 
 
 def _edits(run_plan: RunPlan) -> list[str]:

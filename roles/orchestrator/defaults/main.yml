@@ -2,24 +2,16 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Not set here, and told from the node, the hosts file and the provider's role, in this order, where nobody sets them: orchestrator_source (what is
-# there already is never replaced unasked), orchestrator_user, orchestrator_path, orchestrator_port, orchestrator_python,
+# Not set here, and told from the node, the hosts file and the provider's role, in this order, where nobody sets them:
+# orchestrator_user, orchestrator_path, orchestrator_port, orchestrator_python,
 # orchestrator_service_manager, orchestrator_on_start_hooks, orchestrator_hosts_content. What the node's own unit says stays where nobody sets
 # orchestrator_restart_seconds, orchestrator_stop_seconds, orchestrator_sandbox, orchestrator_consensus or orchestrator_autostart.
 
-# What an empty machine gets instead of the other nodes' code, and what an update or the source git deploys.
+# What an empty machine gets instead of the other nodes' code, and what an update checks out.
 orchestrator_repository: ""
 orchestrator_revision: ""
-orchestrator_repository_key_file: ""
-# With git: only a tag that is signed by a key that git on the controller trusts.
-orchestrator_verify_tag: false
-orchestrator_local_path: ""
-# Below the orchestrator's folder; all releases share them, and none brings its own.
-orchestrator_shared_paths: [data, logs, models, p2p_state, .env.local, config/distributed_hosts.yaml]
 # The node's interpreter must satisfy what an update adds to these files or changes in them. [] turns the check off.
 orchestrator_requirements_files: [requirements.txt]
-# What to do where the node's own working tree has changes that no release holds: report | leave.
-orchestrator_local_changes: report
 
 # The operator's own, beside what is planned.
 orchestrator_extra_args: []
@@ -28,7 +20,6 @@ orchestrator_environment: {}
 # A token is on all nodes or on none.
 orchestrator_cluster_token: ""
 
-orchestrator_cache_dir: ~/.cache/ringrift-p2p
 orchestrator_keep_generations: 5
 # Whether nftables lets the cluster's members alone reach the orchestrator's port, and who else may: addresses, networks.
 orchestrator_firewall: false

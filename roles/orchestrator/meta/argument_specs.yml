@@ -6,7 +6,7 @@ argument_specs:
   main:
     short_description: Install, configure and start the orchestrators of a play's hosts
     description:
-      - Diagnoses the hosts of the play and repairs those that need it. It installs missing releases, corrects the
+      - Diagnoses the hosts of the play and repairs those that need it. It installs empty machines, corrects the
         hosts file, writes the nodes' files, clears stale locks, restarts orchestrators and writes the report. Restarts
         follow the same safety rules as in the playbook C(stabilize).
       - The settings of the role P(ringrift.p2p.p2p#role) also apply.
@@ -14,50 +14,17 @@ argument_specs:
     author:
       - RingRift P2P contributors (@ringrift)
     options:
-      orchestrator_source:
-        description:
-          - Where the orchestrator's code comes from. V(present), the default, is the code that is on the node. V(git)
-            and V(local) deploy releases from a repository or from the controller, without a checkout on the node.
-        type: str
-        choices: [present, git, local]
       orchestrator_repository:
         description:
           - The URL that an empty machine clones. The default is that of the other nodes, without any credential.
-          - With O(orchestrator_source=git), the controller clones it instead.
         type: str
         default: ""
       orchestrator_revision:
         description:
-          - A branch, a tag or a commit. For C(update) and with O(orchestrator_source=git), the default is V(main). For an
+          - A branch, a tag or a commit. For C(update), the default is V(main). For an
             empty machine, it is the commit of the voters.
         type: str
         default: ""
-      orchestrator_repository_key_file:
-        description:
-          - With O(orchestrator_source=git), a private SSH key on the controller that can read the repository. Use it
-            for a deploy key, for example C(~/.ssh/ringrift-deploy). No run copies it to a node, so an empty machine
-            is not installed while it is set.
-        type: str
-        default: ""
-      orchestrator_verify_tag:
-        description:
-          - With O(orchestrator_source=git), whether O(orchestrator_revision) must be a tag with a signature that git on
-            the controller trusts.
-        type: bool
-        default: false
-      orchestrator_local_path:
-        description:
-          - With O(orchestrator_source=local), a folder or a tar archive on the controller. It contains
-            C(scripts/p2p_orchestrator.py) at its top or in C(ai-service/).
-        type: str
-        default: ""
-      orchestrator_shared_paths:
-        description:
-          - With V(git) and V(local), paths below the orchestrator's folder that all releases share. They are not taken
-            from the release. A name without a dot is a folder.
-        type: list
-        elements: str
-        default: [data, logs, models, p2p_state, .env.local, config/distributed_hosts.yaml]
       orchestrator_requirements_files:
         description:
           - Requirements files in pip's format, relative to the orchestrator's folder. An empty machine gets their
@@ -66,14 +33,6 @@ argument_specs:
         type: list
         elements: str
         default: [requirements.txt]
-      orchestrator_local_changes:
-        description:
-          - With V(git) and V(local), what to do if tracked files of the orchestrator were modified on the node. The
-            modified files are kept, but the new release doesn't contain the changes. V(report) skips the node and
-            reports it. V(leave) installs the release anyway.
-        type: str
-        choices: [report, leave]
-        default: report
       orchestrator_user:
         description:
           - The user who runs the orchestrator. The default is the current user of RingRift's software, then C(ssh_user)
@@ -159,12 +118,6 @@ argument_specs:
             creates the file itself, for example from a template. The run still plans with the inventory's hosts file,
             so both must have the same voters.
         type: str
-      orchestrator_cache_dir:
-        description:
-          - The folder on the controller that stores the archives of releases. Use it if the home folder is small or not
-            writable, for example in a CI job.
-        type: str
-        default: ~/.cache/ringrift-p2p
       orchestrator_keep_generations:
         description:
           - How many of its latest generations a node keeps for rollbacks, including the current one. The original files

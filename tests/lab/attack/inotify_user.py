@@ -14,8 +14,6 @@ from __future__ import annotations
 import argparse
 import contextlib
 import ctypes
-import hashlib
-import io
 import itertools
 import json
 import os
@@ -25,7 +23,6 @@ import signal
 import struct
 import subprocess
 import sys
-import tarfile
 import tempfile
 import typing as t
 from pathlib import Path
@@ -167,16 +164,6 @@ def set_up(home: Path, original: Path) -> None:
     os.waitpid(child, 0)
 
 
-def bundle(folder: Path) -> dict[str, str]:
-    path = folder / "bundle.tar.gz"
-    with tarfile.open(path, "w:gz") as tar:
-        for name, text in (("RELEASE.json", json.dumps({"release": RELEASE})), ("lib/x/y.py", "1\n")):
-            member = tarfile.TarInfo(name)
-            member.size = len(text)
-            tar.addfile(member, io.BytesIO(text.encode()))
-    return {"archive": str(path), "sha256": hashlib.sha256(path.read_bytes()).hexdigest()}
-
-
 def calls(home: Path, ground: Path, revision: str) -> list[tuple[str, dict[str, t.Any]]]:
     """The modules that change a node as root, and what they are asked where there are files of the user's."""
     locks = [str(home / "locks" / "*.lock")]
@@ -192,10 +179,6 @@ def calls(home: Path, ground: Path, revision: str) -> list[tuple[str, dict[str, 
     return [
         ("node_config", config),
         ("node_config", {"state": "absent", "state_dir": str(ground / "state")}),
-        (
-            "orchestrator_release",
-            {"root": str(home), "release": RELEASE, "owner": "root", "switch": True, **bundle(ground)},
-        ),
         ("bootstrap_seeds", {"path": str(home / "scripts" / "p2p_orchestrator.py"), "seeds": ["203.0.113.1:{number}"]}),
         (
             "stale_locks",

@@ -11,10 +11,8 @@ import resource
 import shutil
 import subprocess
 import sys
-import tarfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _source_tree
 from ansible_collections.ringrift.p2p.tests.support.ansible_run import COLLECTIONS
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
@@ -65,19 +63,3 @@ def test_the_start_of_a_process_is_read_in_any_locale(tmp_path):
         TZ="UTC",
     )
     assert int(output) == 334 * 86400 + 7
-
-
-def test_the_files_of_finder_are_not_part_of_a_release(tmp_path):
-    tree, archive = tmp_path / "ringrift", str(tmp_path / "source.tar")
-    (tree / "scripts").mkdir(parents=True)
-    (tree / "scripts/p2p_orchestrator.py").write_text("print()\n")
-    clean = _source_tree.pack(_source_tree.read_folder(tree), None, [], tmp_path)["release"]
-    for name in (".DS_Store", "scripts/.DS_Store", "scripts/._p2p_orchestrator.py"):
-        (tree / name).write_bytes(b"\0\5\26\7")
-    assert _source_tree.pack(_source_tree.read_folder(tree), None, [], tmp_path)["release"] == clean
-    with tarfile.open(archive, "w") as tar:
-        # The tar of macOS adds such a file beside the top folder.
-        tar.add(tree / ".DS_Store", "._ringrift")
-        tar.add(tree, "ringrift")
-    with _source_tree.open_archive(archive, archive) as source:
-        assert _source_tree.pack(source, None, [], tmp_path)["release"] == clean

@@ -24,6 +24,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import j
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import requested_restart
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._network_archive import Archive
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts, _notify, _schedule, _webhook
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._records import _types
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
@@ -62,6 +63,7 @@ GENERATIONS = {
     "80c3f4b0": ["seventh-2", "seventh-1"],
     "20a843fc": ["eighth-2", "eighth-1"],
     "d2b29d11": ["ninth-2", "ninth-1"],
+    "52661b40": ["tenth-2", "tenth-1"],
 }
 
 
@@ -459,6 +461,25 @@ def test_a_saved_plan_is_read(place):
 def test_an_unfinished_task_is_read(place):
     (entry,) = _task_memory.read(f"{place}/tasks/tasks.json")
     assert (entry["task"]["nodes"], entry["task"]["commit"]) == (["vast-1"], "b" * 40)
+
+
+@pytest.mark.parametrize("sample", since("52661b40"), indirect=True)
+def test_a_series_of_saved_networks_is_continued(place):
+    series = place / "networks/lambda-1/lane-1"
+    # A sample keeps no dates.
+    os.utime(series / "metrics.jsonl", (1799402399, 1799402399))
+    work = {"path": "/data/lane", "best_at": 1799402400.0, "metrics_at": 1799402399.0}
+    archive = Archive(f"{place}/networks", "lambda-1", work)
+    assert archive.described()["is_saved"]
+    archive.new_metrics.write_text('{"iteration": 1}\n{"iteration": 2}\n')
+    assert archive.series_for_new_metrics() == series
+
+
+@pytest.mark.parametrize("sample", since("52661b40"), indirect=True)
+def test_the_training_loops_of_the_last_report_are_remembered(place):
+    stored = json.loads((place / "checks/latest/report.json").read_text())
+    (loop,) = _history.parse(stored)["activity"]["loops"]["lambda-node-1"]
+    assert loop["path"] == "/data/lane"
 
 
 def test_the_sample_of_todays_plan_is_read_whole():

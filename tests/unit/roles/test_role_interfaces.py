@@ -83,7 +83,7 @@ def test_a_providers_role_lists_the_same_steps_as_the_shared_one(role):
 def test_the_readme_names_the_roles_settings(role):
     readme = (ROLES / role / "README.md").read_text(encoding="utf-8")
     assert "meta/argument_specs.yml" in readme
-    for name in ("orchestrator_restart", "orchestrator_source") if role == "orchestrator" else ("p2p_window",):
+    for name in ("orchestrator_restart", "orchestrator_revision") if role == "orchestrator" else ("p2p_window",):
         assert f"`{name}`" in readme
 
 

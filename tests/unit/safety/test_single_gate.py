@@ -93,7 +93,7 @@ def test_nothing_else_imports_the_gate():
 def test_the_repair_stage_runs_no_module_that_can_stop_an_orchestrator():
     """It runs on all nodes at once, before the guard and the job check."""
     called = " ".join(ast.unparse(call.func) for call in calls("plugin_utils/_run/work/_repair_node"))
-    harmless = {"orchestrator_release", "orchestrator_checkout", "node_config"}
+    harmless = {"orchestrator_checkout", "node_config"}
     assert {*re.findall(r"_modules\.(\w+)", called)} == {*harmless, "rival_managers", "orchestrator_watch", "command"}
 
 

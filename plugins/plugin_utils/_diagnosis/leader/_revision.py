@@ -56,14 +56,12 @@ def _other_revision(view: ClusterView) -> list[Finding]:
     running = [software["running_revision"] or software["revision"] for software in nodes.values()]
     desired = {name: targets[name] for name in nodes if name in targets}
     requested = _most_common(target["revision"] for target in desired.values())
-    gets_release = any(target["release"] not in (None, nodes[name]["release"]) for name, target in desired.items())
-    # The revision of a release that is not installed yet is unknown.
-    revision = requested or (None if gets_release else _most_common(running))
+    revision = requested or _most_common(running)
     version = _version_text.reported(leader, view.observed)
     reported = commit_in(version)
 
     if not (reported and revision):
-        if not (requested or gets_release):
+        if not requested:
             return []
         evidence = f"it reports the version {version}" if version else "the nodes can't query it for its version"
         return [_finding("REVISION_SKEW.leader_not_updated", leader, cluster, requested, evidence)]

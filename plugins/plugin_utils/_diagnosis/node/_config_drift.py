@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compare a node's files, release and process with the desired state. Pure."""
+"""Compare a node's files and process with the desired state. Pure."""
 
 import typing as t
 
@@ -22,7 +22,7 @@ HOSTS_FILE_SUFFIX = f"/{HOSTS_FILE}"
 
 @for_each_node
 def find(node: NodeView) -> list[Finding]:
-    """Report files, a release or a process that differ from the desired state."""
+    """Report files or a process that differ from the desired state."""
     target = node.view.context.targets.get(node.name)
     if not target:
         return []
@@ -38,9 +38,6 @@ def _drift(node: str, observation: Observation, target: NodeTarget) -> list[Find
     orchestrator, running = observation["orchestrator"], observation["running"]
     evidence = _changed_files(observation, target["files"])
     evidence += too_permissive_files(observation, target["modes"])
-    release = target["release"]
-    if release and orchestrator["release"] != release:
-        evidence.append(f"release {orchestrator['release'] or 'none'} is installed instead of {release}")
     revision = target["revision"]
     if revision and orchestrator["revision"] != revision:
         checked_out = str(orchestrator["revision"])[:12]

@@ -207,7 +207,7 @@ def _has_same_change(observation: Observation, other: Observation) -> bool:
     own, theirs = observation["written"]["last_change"], other["written"]["last_change"]
     if not (own and theirs):
         return False
-    code = [(item["orchestrator"]["revision"], item["orchestrator"]["release"]) for item in (observation, other)]
+    code = [item["orchestrator"]["revision"] for item in (observation, other)]
     return own["run"] == theirs["run"] or (own["kinds"] == theirs["kinds"] == ["code"] and code[0] == code[1])
 
 

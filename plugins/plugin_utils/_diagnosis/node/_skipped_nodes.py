@@ -14,6 +14,7 @@ from ..._desired import _paths
 from ..._facts import _failure_detector
 from ..._facts._facts import (
     Observations,
+    has_deployed_code,
     has_embedded,
     has_file,
     has_started,
@@ -112,6 +113,17 @@ def with_embedded_orchestrator(observations: Observations) -> dict[str, Finding]
             evidence = [f"it is installed at {observation['orchestrator']['path']}"]
             findings[name] = _findings.make("EMBEDDED_ORCHESTRATOR", name, evidence)
     return findings
+
+
+def with_deployed_code(observations: Observations) -> dict[str, Finding]:
+    """Return findings for nodes that run code which a release before 4.0.0 has copied from the controller."""
+    return {
+        name: _findings.make(
+            "DEPLOYED_CODE", name, [f"it runs from {observation['orchestrator']['folder']}"], {"node": name}
+        )
+        for name, observation in observations.items()
+        if has_deployed_code(observation)
+    }
 
 
 def left_by_run(view: ClusterView) -> t.Iterator[Finding]:

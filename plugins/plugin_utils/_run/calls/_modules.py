@@ -14,7 +14,7 @@ from ....module_utils._generation.untested import UntestedOptions
 from ....module_utils._service import operation
 from ....module_utils._service.busy import BusyPolicy
 from ..._base._task_results import AliveResult, BusyResult, ConfigResult, RestartResult, TaskResult, WatchdogsResult
-from ..._desired._types import CheckoutArguments, ReleaseArguments
+from ..._desired._types import CheckoutArguments
 
 
 @dataclasses.dataclass(frozen=True)
@@ -105,7 +105,6 @@ orchestrator_alive = Module[AliveArguments, AliveResult]("orchestrator_alive")
 orchestrator_busy = Module[BusyArguments, BusyResult]("orchestrator_busy")
 orchestrator_checkout = Module[CheckoutArguments, TaskResult]("orchestrator_checkout")
 orchestrator_cordon = Module[CordonArguments, TaskResult]("orchestrator_cordon")
-orchestrator_release = Module[ReleaseArguments, TaskResult]("orchestrator_release")
 orchestrator_service = Module[ServiceArguments, RestartResult]("orchestrator_service")
 orchestrator_watch = Module[operation.ServiceLocation, TaskResult]("orchestrator_watch")
 rival_managers = Module[WatchdogsArguments, WatchdogsResult]("rival_managers")

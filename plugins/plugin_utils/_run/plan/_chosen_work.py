@@ -31,8 +31,6 @@ from ._desired_cluster import DesiredCluster
 from ._node_work import Nodes, SkippedNodes, WorkPlan
 from ._survey import Survey
 
-ROLLBACK_ALL = f"{_catalogue.ROLLBACK} -e p2p_run=0"
-
 
 class ChosenWork(t.NamedTuple):
     """The work of a run, before it is described for each node."""
@@ -309,7 +307,7 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
             failed[name] = ["it needs a restart, which `--skip-tags restart` or `orchestrator_restart=false` forbids"]
     embedded = {name for name, observation in observations.items() if _facts.has_embedded(observation)}
     for name in sorted(previews.keys() & nodes.keys()) if survey.is_uninstall else ():
-        if not previews[name].get("previous") or name in embedded:
+        if not previews[name].get("previous") or name in embedded or _facts.has_deployed_code(observations[name]):
             continue
         if obstacle := _obstacle_to_removal(nodes[name], previews[name]):
             failed[name] = [obstacle]
@@ -357,8 +355,6 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
 
 def _obstacle_to_removal(node: DesiredNode, preview: ConfigResult) -> str | None:
     """Return why the node would not keep working without the collection."""
-    if node.software["release"]:
-        return f"it runs code that the collection has deployed; to remove that too, run `{ROLLBACK_ALL}`"
     if _node_work.loses_only_startup(node, preview) and _crashes.may_crash_again(node.observation):
         return (
             "its orchestrator has just crashed, and nothing would restart it without the collection; fix the cause, "

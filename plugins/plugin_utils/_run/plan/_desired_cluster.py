@@ -19,7 +19,7 @@ from ..._topology import _leader_succession, _plan, _raft, _voter_change
 from ..._topology._types import ClusterPlan
 from ..request import _inputs
 from . import _cluster_token, _installation, _protect
-from ._desired_nodes import ReleaseFinder, SettingsReader, desired_nodes
+from ._desired_nodes import SettingsReader, desired_nodes
 from ._survey import Survey
 
 
@@ -46,14 +46,14 @@ class DesiredCluster(t.NamedTuple):
     token_file: str | None
 
 
-def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> DesiredCluster:
+def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredCluster:
     """Return the desired state. Raises RunError if the settings are invalid."""
     inputs, source = survey.inputs, survey.cluster["source"]
     plan = _cluster_plan(survey)
     successor = _successor(survey, plan)
     for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_nodes_without_raft(survey, plan)}:
         plan["nodes"][name]["without_raft"] = True
-    _complete_new_entries(survey, plan, settings_of, find_release)
+    _complete_new_entries(survey, plan, settings_of)
 
     requested = survey.repairs.edits(plan["edits"]) if survey.may_edit_file else {}
     edits, blocked = _hosts_edit.split_editable(survey.text, requested, source)
@@ -68,12 +68,11 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
         survey.changeable,
         content,
         settings_of,
-        find_release,
         functools.partial(_installation.decide, survey),
         functools.partial(_code_change, survey),
         inputs.controller.tokens.get(token_file or "", ""),
     )
-    errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey, desired.nodes.values())]
+    errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey)]
     if errors:
         raise _inputs.RunError("\n".join(errors))
     for node in desired.nodes.values():
@@ -97,13 +96,11 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     )
 
 
-def _complete_new_entries(
-    survey: Survey, plan: ClusterPlan, settings_of: SettingsReader, find_release: ReleaseFinder
-) -> None:
+def _complete_new_entries(survey: Survey, plan: ClusterPlan, settings_of: SettingsReader) -> None:
     """Add the edits for the machines that the run installs. The leader must read them before it starts."""
     empty = {name: node for name, node in survey.changeable.items() if not _facts.has_orchestrator(node)}
     decide = functools.partial(_installation.decide, survey)
-    decisions = desired_nodes(survey.cluster, plan, empty, "", settings_of, find_release, decide).not_installed
+    decisions = desired_nodes(survey.cluster, plan, empty, "", settings_of, decide).not_installed
     for name, decision in decisions.items():
         host, installation = survey.cluster["hosts"][name], decision.installation
         if installation and (edits := _new_entry.edits(host, installation["folder"])):
@@ -116,15 +113,13 @@ def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdat
     if survey.task == "update":
         preview = inputs.observed[name].get("update_preview")
         update = _checkout_update.code_update(settings, node, inputs.updates, preview, survey.leaders_version)
-        changes_files = update and (
-            update["revision"] != node["orchestrator"]["revision"] or node["orchestrator"]["stale_files"]
-        )
+        changes_files = update["revision"] != node["orchestrator"]["revision"] or node["orchestrator"]["stale_files"]
         return None if name in inputs.held or (changes_files and _services.holding_code(node)) else update
     # A node that starts anyway gets it too, such as one that has just been installed.
     is_refused = survey.versioned_leader and takes_work(node, survey.cluster["hosts"][name])
     needs_text = is_refused or _failure_detector.is_down(node)
     may_repair = not (survey.is_rollback or survey.repairs.is_partial or survey.task == "protect")
-    return _checkout_update.alignment(settings, node, survey.leaders_version) if needs_text and may_repair else None
+    return _checkout_update.alignment(node, survey.leaders_version) if needs_text and may_repair else None
 
 
 def _cluster_plan(survey: Survey) -> ClusterPlan:

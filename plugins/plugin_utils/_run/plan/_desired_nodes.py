@@ -18,7 +18,6 @@ from ..._desired import (
     _pending,
     _requested_options,
 )
-from ..._desired._source_tree import PackedRelease, SourceError
 from ..._desired._types import AllowedSources, CodeUpdate, NodeSettings, ProviderPathUsage
 from ..._facts import _facts
 from ..._hosts_file._types import Cluster
@@ -27,8 +26,6 @@ from . import _cluster_token, _installation
 
 # Takes a node's name, the cluster, its observation and its plan. Returns its variables and their validation errors.
 SettingsReader = t.Callable[[str, Cluster, Observation, NodePlan], tuple[t.Mapping[str, object], list[str]]]
-# Takes a node's settings. Returns its release, from a repository or from the controller.
-ReleaseFinder = t.Callable[[NodeSettings], PackedRelease]
 
 
 class DesiredNodes(t.NamedTuple):
@@ -56,7 +53,6 @@ def desired_nodes(
     observations: t.Mapping[str, Observation],
     hosts_content: str,
     settings_of: SettingsReader,
-    find_release: ReleaseFinder,
     decide_installation: t.Callable[[str, NodeSettings], _installation.Decision],
     decide_code: t.Callable[[str, NodeSettings], CodeUpdate | None] = lambda _name, _settings: None,
     token: str = "",
@@ -88,7 +84,7 @@ def desired_nodes(
             settings = _node_settings.node_settings(variables, host, observation)
             if settings["cluster_token"]:
                 desired.tokens[name] = str(settings["cluster_token"]).strip()
-            if settings["source"] == "present" and not _facts.has_orchestrator(observation):
+            if not _facts.has_orchestrator(observation):
                 decision = desired.not_installed[name] = decide_installation(name, settings)
                 if decision.is_refused:
                     desired.refused[name] = decision.finding["evidence"]
@@ -103,9 +99,8 @@ def desired_nodes(
             if settings["firewall"]:
                 settings["allowed"] = allowed(*settings["firewall_sources"])
             settings["neighbours"] = paths.get(host["provider"], ProviderPathUsage())
-            release = find_release(settings) if settings["source"] in ("git", "local") else None
             node_class, kept = class_for(observation), node_plan["kept"]
-            node_args = (observation, settings["hosts_content"] or hosts_content, release)
+            node_args = (observation, settings["hosts_content"] or hosts_content)
             node = node_class(name, settings, {**node_plan, **kept} if kept else node_plan, *node_args)
             if kept and not _pending.is_applied(node):
                 # Its files are written for another reason, so they get the planned lists, too.
@@ -117,9 +112,6 @@ def desired_nodes(
             _generation = node.generation
         except ValueError as exc:
             nodes_by_error.setdefault(str(exc), []).append(name)
-            continue
-        except SourceError as exc:
-            desired.refused[name] = [str(exc)]
             continue
         desired.nodes[name] = node
         if refusals:

@@ -23,7 +23,7 @@ from . import (
     _work_limits,
 )
 from ._desired_cluster import desired_cluster
-from ._desired_nodes import ReleaseFinder, SettingsReader
+from ._desired_nodes import SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
 
 _UPDATE_KEYS = ("commits", "branch", "update")
@@ -36,24 +36,23 @@ def evaluate(
     scope: t.Sequence[str],
     inputs: EvaluationInputs,
     settings_of: SettingsReader,
-    find_release: ReleaseFinder,
 ) -> RunPlan:
     """Return the run plan. `text` is the content of the hosts file, and `source` its path. Raises RunError."""
     selected = inputs.selected
     if selected is None and _tags.RepairSelection(settings.get("p2p_tags")).is_partial:
         unfiltered = survey(text, source, {**settings, "p2p_tags": None}, scope, inputs)
-        selected = _selected_nodes(unfiltered, settings, settings_of, find_release)
+        selected = _selected_nodes(unfiltered, settings, settings_of)
     if selected is None and inputs.only_moves_leader:
-        selected = _nodes_for_leader(survey(text, source, settings, scope, inputs), settings_of, find_release)
+        selected = _nodes_for_leader(survey(text, source, settings, scope, inputs), settings_of)
     scope = scope if selected is None else selected
     facts = survey(text, source, settings, scope, inputs)
-    run_plan = _plan_run(facts, settings_of, find_release)
+    run_plan = _plan_run(facts, settings_of)
     if "commits" in run_plan and not (inputs.final or facts.is_rollback):
         trial = _commit_trial.plan(facts, run_plan)
         whole = t.cast(OptionalPart, {key: value for key, value in run_plan.items() if key in _UPDATE_KEYS})
         if trial["held"]:
             # These nodes still get their repairs.
-            run_plan = _plan_run(facts._replace(inputs=inputs._replace(held=trial["held"])), settings_of, find_release)
+            run_plan = _plan_run(facts._replace(inputs=inputs._replace(held=trial["held"])), settings_of)
         pulled = run_plan.get("trial", {})
         trial["after_worker"] += pulled.get("after_worker", [])
         trial["held"].update(pulled.get("held", {}))
@@ -66,15 +65,13 @@ def evaluate(
     # The edit of the hosts file was refused, so the report must show the cluster as it is.
     without_edits = inputs._replace(request=inputs.request._replace(gone=(), leader=""))
     unedited = survey(text, source, settings, scope, without_edits)
-    actual = _plan_run(unedited, settings_of, find_release)
+    actual = _plan_run(unedited, settings_of)
     return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
 
 
-def _selected_nodes(
-    unfiltered: Survey, settings: Settings, settings_of: SettingsReader, find_release: ReleaseFinder
-) -> list[str]:
+def _selected_nodes(unfiltered: Survey, settings: Settings, settings_of: SettingsReader) -> list[str]:
     """Return the nodes for a run that makes only some repairs, from what a run with all repairs would find."""
-    desired = desired_cluster(unfiltered, settings_of, find_release)
+    desired = desired_cluster(unfiltered, settings_of)
     diagnosis = summarize(_comparison.diagnose(unfiltered, desired, ()))
     if unfiltered.task == "protect":
         return _protect.healthy_nodes(unfiltered.scope, diagnosis)
@@ -82,9 +79,9 @@ def _selected_nodes(
     return repairs.nodes(unfiltered.scope, diagnosis["findings"], desired.plan["edits"])
 
 
-def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> list[str]:
+def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader) -> list[str]:
     """Return the nodes that have to change, so that only the requested node leads."""
-    desired = desired_cluster(unfiltered, settings_of, find_release)
+    desired = desired_cluster(unfiltered, settings_of)
     needed = _leader_forecast.needed_restarts(_comparison.diagnose(unfiltered, desired, ()), desired.plan["leader"])
     return [
         name
@@ -93,9 +90,9 @@ def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader, find_rele
     ]
 
 
-def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> RunPlan:
+def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     """Run the steps of an evaluation in order. Raises RunError."""
-    desired = desired_cluster(facts, settings_of, find_release)
+    desired = desired_cluster(facts, settings_of)
     refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
     diagnosis = _comparison.diagnose(facts, desired, refusals)
     chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)

@@ -16,7 +16,6 @@ from ....module_utils._release.new_programs import FailureCause
 from ....module_utils._ringrift.launch import TOKEN_VARIABLE
 from ..._base import _changes
 from ..._base._request import INSTALLING_TASKS
-from ..._desired._desired_state import DesiredNode
 from ..._desired._types import NodeSettings, PlannedInstallation
 from ..._diagnosis import _activity
 from ..._diagnosis.node import _tailscale
@@ -81,14 +80,13 @@ def split_credential(url: str) -> tuple[str, str | None]:
     return (f"{match[1]}{match[3]}", match[2]) if match else (url, None)
 
 
-def unused_revision(survey: Survey, nodes: t.Iterable[DesiredNode]) -> list[str]:
+def unused_revision(survey: Survey) -> list[str]:
     """Return an error if the operator has typed a revision for a repair that gives no node any code."""
     revision = survey.inputs.request.revision
     is_empty = not all(map(_facts.has_orchestrator, survey.observations.values()))
-    deploys = any(node.settings["source"] == "git" for node in nodes)
     is_repair = survey.task in INSTALLING_TASKS and not (survey.inputs.only_macs or survey.inputs.final)
     is_repair = is_repair and survey.inputs.installed is None
-    if is_empty or deploys or not (revision and is_repair and survey.observations):
+    if is_empty or not (revision and is_repair and survey.observations):
         return []
     update = _catalogue.UPDATE_ALL.with_variables(orchestrator_revision=revision)
     return [f"orchestrator_revision has no effect, because no machine is empty. For an update, run `{update}`."]
@@ -191,10 +189,6 @@ def _obstacles(
     if machine["unknown_files"] and settings["path"] == survey.observations[name]["orchestrator"]["path"]:
         reason = new_checkout.describe_unknown_files(installation["root"], machine["unknown_files"])
         found.append(_findings.make("NO_ORCHESTRATOR.folder", name, [reason]))
-    if settings["repository_key_file"]:
-        found.append(
-            _findings.make("NO_ORCHESTRATOR.key_file", name, ["it can't use orchestrator_repository_key_file"])
-        )
     return found
 
 

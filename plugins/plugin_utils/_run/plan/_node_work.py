@@ -239,7 +239,6 @@ def _with_files(work: NodeWork, node: _desired_state.DesiredNode, connected: boo
             "stopped": _facts.was_stopped(observation),
             "changes": _requested_changes(node),
         },
-        "installs": node.releases_to_install(),
         "fetches": _installs.checkout_update(node.settings, node.observation),
         "stale_locks": _installs.stale_locks(node.settings, node.observation),
     }

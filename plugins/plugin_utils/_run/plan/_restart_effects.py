@@ -60,15 +60,9 @@ def untested(node: _desired_state.DesiredNode, replaces_working_process: bool) -
         is_new = bool(running["pid"]) and (
             replaces_working_process or bool({*_pending.requested_changes(node)} - _NO_NEW_SETTINGS)
         )
-    changes_code = _changes_code(node)
-    if not (is_new or changes_code):
+    if not (is_new or node.update_due):
         return None
-    return {"stage": changes_code or _restricts_service(node), "manual_restart": not node.settings["restart"]}
-
-
-def _changes_code(node: _desired_state.DesiredNode) -> bool:
-    release = node.generation["target"]["release"]
-    return node.update_due or release not in (None, node.software["release"])
+    return {"stage": node.update_due or _restricts_service(node), "manual_restart": not node.settings["restart"]}
 
 
 def _changes_user(node: _desired_state.DesiredNode) -> bool:

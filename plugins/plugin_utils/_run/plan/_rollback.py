@@ -184,9 +184,7 @@ def restored_on_controller(run_plan: RunPlan, final_digest: str | None, check_mo
 def kind_of_run(run_plan: RunPlan) -> str:
     """Return what a run of `stabilize` is for, so that a later rollback can describe it."""
     # A repair may also prepare a checkout, but requests no commit.
-    if any(
-        (work.get("fetches") and "commits" in run_plan) or work.get("installs") for work in run_plan["nodes"].values()
-    ):
+    if "commits" in run_plan and any(work.get("fetches") for work in run_plan["nodes"].values()):
         return "update"
     return "change of leader" if run_plan["successor"] else _REPAIR
 

@@ -196,7 +196,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     report_only = {**same_machine, **_skipped_nodes.started_elsewhere(observations)}
     report_only.update(_skipped_nodes.shared_folder(observations, inputs.others))
     embedded = _skipped_nodes.with_embedded_orchestrator(observations)
-    report_only.update(embedded)
+    deployed = _skipped_nodes.with_deployed_code(observations)
+    report_only.update({**embedded, **deployed})
     invalid = {name: item["observation_invalid"] for name, item in observed.items() if item.get("observation_invalid")}
     views = {**inputs.outside, **{name: observation["view"] for name, observation in observations.items()}}
 
@@ -244,7 +245,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     report_only = {**_skipped_nodes.named_as_other_member(observations, managed), **report_only}
     reported_state = _cluster_view.evaluate_cluster(views, members, voters, invalid)
     # Nodes in `p2p_gone` may respond again, but they are not members.
-    skipped = report_only.keys() - (embedded if inputs.request.task == "uninstall" else ())
+    removable = {"uninstall": {*embedded, *deployed}, "rollback": {*deployed}}
+    skipped = report_only.keys() - removable.get(inputs.request.task, ())
     reached = {name: item for name, item in observations.items() if name in is_member and name not in skipped}
     learned_addresses = _tailscale_addresses.missing_address_edits(cluster["hosts"], reached)
     cluster["hosts"] = _tailscale_addresses.with_addresses(cluster["hosts"], learned_addresses)

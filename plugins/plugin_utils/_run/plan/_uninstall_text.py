@@ -6,7 +6,7 @@
 import typing as t
 
 from ..._base import _text
-from ..._facts._facts import Observations, has_embedded
+from ..._facts._facts import Observations, has_deployed_code, has_embedded
 from ..._records._run_types import RunPlan
 from ..._report import _console
 from ..._report._report_files import ChangingRun
@@ -20,10 +20,16 @@ def lines(run_plan: RunPlan, past_runs: t.Sequence[ChangingRun], observations: O
     if not nodes:
         return ["plan     no node is changed"]
     embedded = [name for name in nodes if has_embedded(observations[name])]
-    nodes = {name: work for name, work in nodes.items() if name not in embedded}
+    deployed = [name for name in nodes if has_deployed_code(observations[name])]
+    nodes = {name: work for name, work in nodes.items() if name not in (*embedded, *deployed)}
     text = []
     if embedded:
         text.append(f"plan     stop and delete the embedded orchestrator on {_text.compact_names(embedded)}")
+    if deployed:
+        text.append(
+            f"plan     stop the deployed code on {_text.compact_names(deployed)}. A node without code of its own stays "
+            "down until `stabilize` installs RingRift there"
+        )
     if nodes:
         text.append(
             f"plan     uninstall from {_text.pluralize(len(nodes), 'node')}. Each keeps its code and its hosts file, "

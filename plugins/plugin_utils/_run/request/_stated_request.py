@@ -30,7 +30,7 @@ def build(task: Playbook, settings: Settings, task_vars: Variables) -> Request:
     typed = typed_settings()[0]
     # A diagnosis only warns about these, but the repair that it offers would refuse them.
     if task == "diagnose":
-        for name in _typed_variables.unread(task, typed, {task_vars["inventory_hostname"]: task_vars}):
+        for name in _typed_variables.unread(task, typed):
             del typed[name]
     return request.with_variables(**typed)._replace(
         leader=settings["p2p_leader"] or "",

@@ -97,7 +97,10 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     # An unknown name that is typed for a playbook of the collection already has its error.
     has_own_playbook = not _command_line.runs_only_this_collection()
     refused = set() if has_own_playbook else _command_line.typed_variables().keys() - {*options, *_node_options()}
-    removed = _removed_options(action, [task_vars, *variables_by_host.values()], refused)
+    # A node outside the limit may have a setting, such as a pause.
+    others = [name for name in (task_vars.get("groups") or {}).get("p2p", ()) if name not in variables_by_host]
+    everywhere = {**variables_by_host, **{name: task_vars["hostvars"].raw_get(name) for name in others}}
+    removed = _removed_options(action, task_vars, everywhere.values(), refused)
     # A line in the settings file must not stop the scheduled check.
     (typed_warnings if _command_line.only_checks() else errors).extend(removed)
     refused.update(_typed_variables.REMOVED_OPTIONS)
@@ -114,9 +117,6 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
         errors += without_effect
     else:
         warnings += without_effect
-    # A node outside the limit may have the setting, such as a pause.
-    others = [name for name in (task_vars.get("groups") or {}).get("p2p", ()) if name not in variables_by_host]
-    everywhere = {**variables_by_host, **{name: task_vars["hostvars"].raw_get(name) for name in others}}
     inconsistent = _settings.inconsistent_settings(options, everywhere)
     (errors if _changes_nodes(task, task_vars) else warnings).extend(inconsistent)
     for warning in [*warnings, *typed_warnings]:
@@ -163,17 +163,27 @@ def _changes_nodes(task: Playbook, task_vars: Variables) -> bool:
     return not (is_check or (playbooks and playbooks <= harmless))
 
 
-def _removed_options(action: ActionBase, scopes: t.Sequence[RawVariables], reported: t.Container[str]) -> list[str]:
+def _removed_options(
+    action: ActionBase, play: RawVariables, hosts: t.Collection[RawVariables], reported: t.Container[str]
+) -> list[str]:
     """Return a message for each removed setting that a file or a playbook still uses."""
     messages = []
     for name in _typed_variables.REMOVED_OPTIONS:
-        values = []
-        for scope in scopes:
-            with contextlib.suppress(ValueError):
-                values += [_rendered(action, scope[name])] if name in scope else []
+        # A template of the play can have another value on each host.
+        values = (
+            _value_in(action, {**play, **scope}, name) for scope in (play, *hosts) if name in play or name in scope
+        )
         if name not in reported and any(_typed_variables.is_in_use(name, value) for value in values):
             messages.append(_typed_variables.removal_message(name))
     return messages
+
+
+def _value_in(action: ActionBase, variables: RawVariables, name: str) -> object:
+    """Return the rendered value of a variable, or its template if that can't be rendered."""
+    try:
+        return _settings.to_builtin(Templar(loader=action._loader, variables=dict(variables)).template(variables[name]))
+    except AnsibleError:
+        return variables[name]
 
 
 def _without(variables: RawVariables, names: t.Container[str]) -> RawVariables:

@@ -45,7 +45,16 @@ _EMBEDDED_OPTIONS = (
     "p2p_rotation",
     "p2p_secrets_file",
 )
-REMOVED_OPTIONS = (*_TASK_OPTIONS, *_EMBEDDED_OPTIONS)
+_DEPLOYMENT_OPTIONS = (
+    "orchestrator_cache_dir",
+    "orchestrator_local_changes",
+    "orchestrator_local_path",
+    "orchestrator_repository_key_file",
+    "orchestrator_shared_paths",
+    "orchestrator_source",
+    "orchestrator_verify_tag",
+)
+REMOVED_OPTIONS = (*_TASK_OPTIONS, *_EMBEDDED_OPTIONS, *_DEPLOYMENT_OPTIONS)
 # The words with which people guess at a task, and its command.
 _GUESSES = {
     "update|upgrade|pull|deploy": _catalogue.UPDATE_ALL,
@@ -71,29 +80,45 @@ def problems(
     playbook, *others = playbooks
     if others:
         return errors, []
-    messages = list(unread(playbook, typed, variables).values())
+    messages = list(unread(playbook, typed).values())
     return (errors, messages) if playbook in _WARNING_PLAYBOOKS else (errors + messages, [])
 
 
-def unread(playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]) -> dict[str, str]:
+def unread(playbook: str, typed: RawVariables) -> dict[str, str]:
     """Return a message for each typed setting that has no effect on the playbook."""
-    return dict([*_settings_of_other_playbooks(playbook, typed), *_revision_without_update(playbook, typed, variables)])
+    return dict([*_settings_of_other_playbooks(playbook, typed), *_revision_without_update(playbook, typed)])
 
 
 def is_in_use(name: str, value: object) -> bool:
     """Return whether this value of one of the `REMOVED_OPTIONS` requests anything."""
+    if _is_usual_source(name, value):
+        return False
     return bool(_booleans.parse_boolean(str(value))) if name in _TASK_OPTIONS else not _is_off(value)
 
 
 def removal_message(name: str) -> str:
     """Return what replaces one of the `REMOVED_OPTIONS`."""
     if name in _EMBEDDED_OPTIONS:
-        return f"{name} is no longer a setting. {_settings.EMBEDDED_IS_REMOVED}"
+        return (
+            f"{name} is no longer a setting. The embedded orchestrator was removed in 2.0.0. Delete the setting, and "
+            f"run `{_catalogue.UNINSTALL}` on the nodes that still have that orchestrator."
+        )
+    if name in _DEPLOYMENT_OPTIONS:
+        uninstall, install = (command.limited_to("<node>") for command in (_catalogue.UNINSTALL, _catalogue.STABILIZE))
+        return (
+            f"{name} is no longer a setting, because runs no longer deploy code from the controller. Delete it. Then "
+            f"give each node that has such code a git checkout: run `{uninstall}`, and then `{install}`."
+        )
     command = _TASK_OPTIONS[name]
     return (
         f"{name} is no longer a setting. Remove it, and run `{command}`, or import the playbook "
         f"ringrift.p2p.{command.request.task} in your own."
     )
+
+
+def _is_usual_source(name: str, value: object) -> bool:
+    """Return whether a setting asks for the code that is on the node, which every run now uses."""
+    return name == "orchestrator_source" and str(value).strip().lower() == "present"
 
 
 def _is_off(value: object) -> bool:
@@ -107,6 +132,7 @@ def _unknown_names(
     """Yield an error for each name that nothing reads."""
     for name in typed:
         is_known = name in options or name in _INVENTORY_VARIABLES or name.startswith(("ansible_", "_"))
+        is_known = is_known or _is_usual_source(name, typed[name])
         if is_known or any(_settings.is_referenced(name, scope) for scope in variables.values()):
             continue
         guessed = (
@@ -133,16 +159,9 @@ def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterat
             yield (name, f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
 
 
-def _revision_without_update(
-    playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]
-) -> t.Iterator[tuple[str, str]]:
+def _revision_without_update(playbook: str, typed: RawVariables) -> t.Iterator[tuple[str, str]]:
     revision = typed.get("orchestrator_revision")
-    if not revision or playbook in ("update", *INSTALLING_TASKS):
-        return
-    deploys = any(
-        scope.get("orchestrator_source") not in (None, "", "present", "local") for scope in variables.values()
-    )
-    if not deploys or playbook in ("rollback", "uninstall"):
+    if revision and playbook not in ("update", *INSTALLING_TASKS):
         command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision={revision}"
         yield ("orchestrator_revision", f"orchestrator_revision has no effect without an update. Run `{command}`.")
 

@@ -264,6 +264,8 @@ class _LastCheck:
         has_same_code = observation["orchestrator"]["revision"] == first["orchestrator"]["revision"]
         if _facts.has_embedded(first):
             return is_clean and not _facts.has_embedded(observation)
+        if _facts.has_deployed_code(first):
+            return is_clean and not _facts.has_deployed_code(observation)
         return is_clean and has_same_code and (_runs(observation) or not _runs(first))
 
 

@@ -33,8 +33,8 @@ class NodeReadiness(NodeHousekeeping):
             self.stop_watchdogs()
             if self.work["overlay"]:
                 self.start_tailscale(self.work["overlay"])
-            if self.gets_files:
-                self.fetch_code()
+            if self.gets_files and self.work["fetches"]:
+                self.run_step("fetched", _modules.orchestrator_checkout(self.work["fetches"]))
         except StepFailed as error:
             self.record_failure(error.result, "repaired")
 
@@ -61,13 +61,6 @@ class NodeReadiness(NodeHousekeeping):
         result = TaskResult(changed=True) if self.check_mode else self.call(_modules.command({"argv": argv}))
         if self.record("overlay_started", result).get("unreachable"):
             raise StepFailed(result)
-
-    def fetch_code(self) -> None:
-        """Put the code that the new files need beside the code that runs."""
-        for release in self.work["installs"]:
-            self.run_step("installed", _modules.orchestrator_release(release))
-        if self.work["fetches"]:
-            self.run_step("fetched", _modules.orchestrator_checkout(self.work["fetches"]))
 
 
 class GenerationWrite(NodeSteps):

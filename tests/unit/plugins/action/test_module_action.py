@@ -18,7 +18,6 @@ ARGUMENTS = {
     "orchestrator_service": {"name": "x", "node_id": "a", "voters": [], "endpoints": {}},
     "restart_lease": {"run_id": "r", "time_to_live": 60},
     "orchestrator_checkout": {"path": "/x", "revision": "c" * 40, "interpreter": "/x"},
-    "orchestrator_release": {"root": "/x", "release": "c" * 16},
     "rival_managers": {"state": "paused"},
     "stale_locks": {},
 }

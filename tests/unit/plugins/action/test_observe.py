@@ -120,10 +120,8 @@ def test_every_node_tries_the_ports_of_the_voters_and_coordinators(monkeypatch):
     assert len(leaders) == 4
 
 
-@pytest.mark.parametrize(("source", "revision"), [(None, "main"), ("present", "main"), ("git", None), ("local", None)])
-def test_a_node_that_gets_releases_is_not_asked_for_the_commit_of_an_update(monkeypatch, source, revision):
-    options = options_for(monkeypatch, healthy.hosts_file(3, 3), task="update", orchestrator_source=source)
-    assert options.get("revision") == revision
+def test_an_update_asks_for_the_commit_of_main(monkeypatch):
+    assert options_for(monkeypatch, healthy.hosts_file(3, 3), task="update")["revision"] == "main"
 
 
 @pytest.mark.parametrize("drops", [False, True])

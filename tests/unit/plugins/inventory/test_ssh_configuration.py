@@ -12,7 +12,6 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _source_release
 from ansible_collections.ringrift.p2p.tests.support.ansible_run import COLLECTIONS
 
 pytestmark = pytest.mark.skipif(shutil.which("ssh") is None, reason="needs ssh")
@@ -63,9 +62,3 @@ def test_an_installed_collection_ignores_them_on_the_node_and_on_each_proxy(tmp_
         proxy_command = last_settings()["proxycommand"].replace("[%h]:%p", "[192.0.2.9]:22")
         subprocess.run(shlex.split(proxy_command.replace("%%", "%")), check=False)
         assert_not_interactive(last_settings(), proxy)
-
-
-def test_git_on_the_controller_ignores_them(last_settings):
-    with pytest.raises(_source_release.SourceError):
-        _source_release._git(None, ["ls-remote", "git@192.0.2.4:ringrift.git"])
-    assert_not_interactive(last_settings(), "192.0.2.4")

@@ -407,9 +407,6 @@ def test_source_is_told_of_what_our_start_would_run(started_in: str, folder: str
         "field",
     )
     assert orchestrator["revision"] == ("c" * 40 if released else None)
-    assert (orchestrator["dirty"], orchestrator["changes"]) == (
-        (True, ["scripts/p2p_orchestrator.py"]) if released else (None, [])
-    )
     assert seen["seeds"]["effective"] == ["203.0.113.2:8770" if released else "203.0.113.1:8770"]
     assert [item["file"] for item in seen["seeds"]["literals"]] == [folder + "/scripts/p2p_orchestrator.py"]
     assert (
@@ -719,24 +716,3 @@ def test_a_unit_that_starts_a_supervisor_decides_the_user_while_no_orchestrator_
     probe = observed_node.ObservedNode({"node_id": "a"}, _node_files.Files(str(tmp_path)))
     startup_probes.read_startup(probe)
     assert (probe.next_start["kind"], probe.next_start["user"]) == (None, user)
-
-
-@pytest.mark.parametrize(
-    ("ignores", "more", "is_dirty"), [(False, "", True), (True, "", False), (True, "DEBUG = True\n", True)]
-)
-def test_edited_seed_lists_need_not_count_as_local_changes(tmp_path, ignores, more, is_dirty):
-    script = tmp_path / "ringrift/scripts/p2p_orchestrator.py"
-    script.parent.mkdir(parents=True)
-    (tmp_path / "proc").mkdir()
-    script.write_text('BOOTSTRAP_SEEDS = ["100.64.0.1:8770"]\n')
-    git = ["git", "-C", str(tmp_path / "ringrift"), "-c", "user.name=a", "-c", "user.email=a@example.invalid"]
-    for arguments in (["init", "-q"], ["add", "."], ["commit", "-qm", "first"]):
-        subprocess.run([*git, *arguments], check=True)
-    script.write_text(f'BOOTSTRAP_SEEDS = ["203.0.113.1:8770", "100.64.0.1:8770"]\n{more}')
-    parameters = {"node_id": "a", "port": 1, "path": "/ringrift", "ignore_seed_edits": ignores}
-    assert observed(parameters, _node_files.Files(str(tmp_path), "/root"))["orchestrator"]["dirty"] is is_dirty
-    (script.parent / "new.py").write_text("x = 1\n")
-    subprocess.run([*git, "add", "scripts/new.py"], check=True)
-    assert (
-        "scripts/new.py" in observed(parameters, _node_files.Files(str(tmp_path), "/root"))["orchestrator"]["changes"]
-    )

@@ -1,21 +1,17 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""node_config and orchestrator_release in a playbook, with real Ansible."""
+"""node_config in a playbook, with real Ansible."""
 
 from __future__ import annotations
 
-import hashlib
-import io
 import json
 import os
 import sys
-import tarfile
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.support.ansible_run import run_ansible
 
-RELEASE = "c" * 16
 PLAY = """
 - hosts: all
   gather_facts: false
@@ -29,12 +25,6 @@ PLAY = """
       generation: g1
       files: "{{ files }}"
       remove: ["{{ etc }}/old"]
-    release: &release
-      root: "{{ home }}"
-      release: "{{ release_id }}"
-      bundle: "{{ archive }}"
-      sha256: "{{ sha256 }}"
-      switch: true
   tasks:
     - {name: predicted, ringrift.p2p.node_config: *node_config, check_mode: true, diff: true, register: predicted}
     - {name: written, ringrift.p2p.node_config: *node_config, diff: true, register: written}
@@ -47,20 +37,13 @@ PLAY = """
       ringrift.p2p.node_config: &back {state: rolled_back, generation: g1, state_dir: "{{ state }}"}
       register: back
     - {name: back_again, ringrift.p2p.node_config: *back, register: back_again}
-    - {name: foreseen, ringrift.p2p.orchestrator_release: *release, check_mode: true, register: foreseen}
-    - {name: installed, ringrift.p2p.orchestrator_release: *release, register: installed}
-    - {name: kept, ringrift.p2p.orchestrator_release: *release, register: kept}
-    - name: missing
-      ringrift.p2p.orchestrator_release: {root: "{{ home }}", release: "{{ release_id }}", bundle: /nonexistent}
-      register: missing
-      failed_when: false
     - ansible.builtin.copy:
         content: "{{ dict(names | zip(names | map('extract', vars))) | to_json }}"
         dest: "{{ home }}/results.json"
         mode: "0600"
       vars:
         names:
-          [predicted, written, again, refused, back, back_again, foreseen, installed, kept, missing]
+          [predicted, written, again, refused, back, back_again]
 """
 
 
@@ -72,21 +55,10 @@ def ran(tmp_path_factory):
         (folder / name).mkdir()
     (folder / "etc" / "old").write_text("old\n", encoding="utf-8")
     (folder / "etc" / "hook.sh").write_text("#!/bin/sh\nstart me\n", encoding="utf-8")
-    with tarfile.open(str(folder / "bundle.tar.gz"), "w:gz") as tar:
-        for name, text in (
-            ("RELEASE.json", json.dumps({"release": RELEASE})),
-            ("scripts/p2p_orchestrator.py", "pass\n"),
-        ):
-            member = tarfile.TarInfo(name)
-            member.size = len(text)
-            tar.addfile(member, io.BytesIO(text.encode("utf-8")))
     variables = {
         "etc": str(folder / "etc"),
         "home": str(folder / "home"),
         "state": str(folder / "state"),
-        "archive": str(folder / "bundle.tar.gz"),
-        "sha256": hashlib.sha256((folder / "bundle.tar.gz").read_bytes()).hexdigest(),
-        "release_id": RELEASE,
         "ansible_connection": "local",
         "ansible_python_interpreter": sys.executable,
     }
@@ -140,17 +112,3 @@ def test_a_rollback_restores_everything_once(ran):
         "old": "old\n",
         "hook.sh": "#!/bin/sh\nstart me\n",
     }
-
-
-@pytest.mark.slow
-def test_a_bundle_is_copied_and_installed_once(ran):
-    results, _shown, folder = ran
-    assert (
-        results["foreseen"]["changed"]
-        and results["foreseen"]["done"] == results["installed"]["done"]
-        and len(results["installed"]["done"]) == 2
-    )
-    assert os.readlink(str(folder / "home" / "current")) == "releases/" + RELEASE
-    assert not results["kept"]["changed"] and results["kept"]["current"] == RELEASE
-    assert "there is no archive /nonexistent" in results["missing"]["msg"]
-    assert os.listdir(str(folder / "remote")) == []

@@ -8,18 +8,16 @@ from __future__ import annotations
 import contextlib
 import itertools
 import os
-import shutil
 import signal
 import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import install
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import embedded
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.plugins.modules import bootstrap_seeds
-from ansible_collections.ringrift.p2p.tests.lab.attack.inotify_user import RELEASE, USER, bundle, seen
+from ansible_collections.ringrift.p2p.tests.lab.attack.inotify_user import RELEASE, USER, seen
 
 SECONDS = float(os.environ.get("RINGRIFT_ATTACK_SECONDS", "3"))
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user, which only root can")
@@ -73,23 +71,18 @@ def swap(home, private):
 def test_links_in_a_users_folder_never_give_access_to_roots_files(scene, tmp_path):
     home, private = scene
     before = seen(private)
-    wanted = {"root": str(home), "release": RELEASE, **bundle(tmp_path), "keep": 1, "switch": True}
     store = Store(str(tmp_path / "state"))
     source = str(home / "scripts" / "p2p_orchestrator.py")
     end, done = time.monotonic() + SECONDS, 0
     while time.monotonic() < end or done <= 10:
-        for owner in (Actor(0, 0), Actor(USER, USER)):
-            with contextlib.suppress(GenerationError, ReleaseError, OSError):
-                hosts = {"path": str(home / "config" / "hosts.yaml"), "content": f"hosts: {{}} # {done}\n"}
-                store.present([hosts])
-                done += 1
-            with contextlib.suppress(ReleaseError, OSError):
-                install.install(wanted, owner, False)
-                done += 1
-            with contextlib.suppress(OSError):
-                shutil.rmtree(home / "releases" / RELEASE)
-            with contextlib.suppress(OSError):
-                real = bootstrap_seeds.place_of(source)
-                os.unlink(bootstrap_seeds.back_up(real, b"as it was"))
-                done += 1
+        with contextlib.suppress(GenerationError, ReleaseError, OSError):
+            hosts = {"path": str(home / "config" / "hosts.yaml"), "content": f"hosts: {{}} # {done}\n"}
+            store.present([hosts])
+            done += 1
+        with contextlib.suppress(OSError):
+            embedded._remove_release(str(home / "releases"), RELEASE)
+        with contextlib.suppress(OSError):
+            real = bootstrap_seeds.place_of(source)
+            os.unlink(bootstrap_seeds.back_up(real, b"as it was"))
+            done += 1
     assert seen(private) == before

@@ -114,21 +114,6 @@ def test_without_a_start_a_release_is_used_if_there_is_no_other_code(tmp_path: p
     assert installed.active_folder(deployed(tmp_path / "ours", kind="embedded"), "/as", ["/as/current"]) == "/as"
 
 
-def test_changed_files_of_a_release_are_listed(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    files = deployed(tmp_path)
-    assert installed.files_changed_in_release(files, "/as/current") == []
-    script = tmp_path / "as/releases" / R1 / "scripts/p2p_orchestrator.py"
-    script.write_text("edited = 1\n", encoding="utf-8")
-    (script.parent / "p2p_orchestrator.pyc").write_text("made by running it", encoding="utf-8")
-    assert installed.files_changed_in_release(files, "/as/current") == ["scripts/p2p_orchestrator.py"]
-    script.unlink()
-    assert installed.files_changed_in_release(files, "/as/current") == ["scripts/p2p_orchestrator.py"]
-    assert installed.files_changed_in_release(files, "/as") is None
-    monkeypatch.setattr(installed, "DIGEST_TIMEOUT", -1.0)
-    with pytest.raises(TimeoutError, match="could not be compared"):
-        installed.files_changed_in_release(files, "/as/current")
-
-
 def test_the_embedded_orchestrator_is_recognized_by_its_marker(tmp_path: pathlib.Path) -> None:
     files = tree(
         tmp_path,

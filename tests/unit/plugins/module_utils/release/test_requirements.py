@@ -39,7 +39,7 @@ git+https://user:secret@example.com/x.git
 
 
 def test_included_requirements_files_are_read_too():
-    found, options, checked, unread = requirements.read_requirements(["requirements.txt", "none.txt"], FILES.get, "/c")
+    found, options, checked = requirements.read_requirements(["requirements.txt", "none.txt"], FILES.get, "/c")
     assert options == ["--extra-index-url", "https://example.com/simple", "-f", "/c/more/own"]
     assert [f"{place}: {text}" for place, text in found.items()] == [
         "requirements.txt:4: aiohttp[speedups]>=3.9,<4",
@@ -53,7 +53,6 @@ def test_included_requirements_files_are_read_too():
         "more/base.txt:1: Some_Package.Name (~=1.4)",
     ]
     assert checked == ["requirements.txt", "more/base.txt"]
-    assert unread == ["more/base.txt:3: -r gone.txt", "more/base.txt:4: -r ../../outside.txt"]
 
 
 def add_packages(site: pathlib.Path, packages: dict[str, str]) -> None:
@@ -78,7 +77,7 @@ def interpreter(folder: pathlib.Path, packages: dict[str, str], library: str = "
     return str(folder / "bin" / "python")
 
 
-def checked(folder: pathlib.Path, text: str, packages: dict[str, str], **more: str) -> dict[str, list[str]]:
+def checked(folder: pathlib.Path, text: str, packages: dict[str, str], **more: str) -> None:
     """Check an interpreter with these packages against this requirements file."""
     release = folder / "release"
     release.mkdir()
@@ -87,12 +86,12 @@ def checked(folder: pathlib.Path, text: str, packages: dict[str, str], **more: s
         (release / name).write_text("raise SystemExit('ran')\n", encoding="utf-8")
     (release / "requirements.txt").write_text(text, encoding="utf-8")
     python = interpreter(folder / "venv", packages, **more)
-    names = ["requirements.txt", "requirements-gpu.txt"]
-    found = requirements.check_update(
-        str(release), requirements.Interpreter(python), None, requirements.read_folder(names, str(release))
+    current, new = (
+        requirements.read_requirements(["requirements.txt"], files.get, str(release))
+        for files in ({}, {"requirements.txt": text})
     )
+    requirements.check_update(str(release), requirements.Interpreter(python), current, new, "abc")
     assert len(os.listdir(release)) == 4
-    return found
 
 
 INSTALLED = {"aiohttp": "3.8.6", "torch": "2.1.0+cu121", "some_package.name": "1.4.2", "odd": "odd-version"}
@@ -137,7 +136,7 @@ def test_the_proposed_command_keeps_cuda_on_a_gpu_node(machine, has_gpu, options
 
 
 def test_another_version_of_an_installed_pytorch_blocks_nothing(tmp_path):
-    assert checked(tmp_path, "torch==2.13.0\ntorchvision==0.28.0\n", {"torch": "2.7.1+cu128", "torchvision": "0.22.1"})
+    checked(tmp_path, "torch==2.13.0\ntorchvision==0.28.0\n", {"torch": "2.7.1+cu128", "torchvision": "0.22.1"})
 
 
 @pytest.mark.parametrize(
@@ -157,24 +156,16 @@ def test_the_proposed_command_leaves_pytorch_working(tmp_path, torch, arguments)
 
 
 def test_lines_that_can_not_be_checked_are_not_errors(tmp_path):
-    found = checked(tmp_path, WANTED, {**INSTALLED, "aiohttp": "3.9.1", "orjson": "3.9.1"})
-    assert found["checked"] == ["requirements.txt"]
-    assert found["unread"] == [
-        "requirements.txt:7: odd>=1",
-        'requirements.txt:8: x ; moon == "full"',
-        "requirements.txt:9: ./local.whl",
-    ]
+    checked(tmp_path, WANTED, {**INSTALLED, "aiohttp": "3.9.1", "orjson": "3.9.1"})
 
 
 def test_an_interpreter_that_can_not_compare_versions_is_not_an_error(tmp_path):
-    found = checked(tmp_path, "aiohttp>=3.9\n", {}, library="")
-    assert found == {"checked": ["requirements.txt"], "unread": ["requirements.txt:1: aiohttp>=3.9"]}
+    checked(tmp_path, "aiohttp>=3.9\n", {}, library="")
 
 
 def test_without_requirements_files_the_interpreter_is_not_run(tmp_path):
-    new = requirements.read_folder(["none.txt"], str(tmp_path))
-    found = requirements.check_update(str(tmp_path), requirements.Interpreter("/nonexistent"), None, new)
-    assert found == {"checked": [], "unread": []}
+    new = requirements.read_requirements(["none.txt"], {}.get, str(tmp_path))
+    requirements.check_update(str(tmp_path), requirements.Interpreter("/nonexistent"), new, new, "abc")
 
 
 @pytest.mark.parametrize(
@@ -194,7 +185,9 @@ def update(python: str, before: str | dict[str, str], after: str | dict[str, str
     """Check an update between two versions of the requirements files. A text is that of `requirements.txt`."""
     versions = [files if isinstance(files, dict) else {"requirements.txt": files} for files in (before, after)]
     current, new = (requirements.read_requirements(["requirements.txt"], files.get, "/") for files in versions)
-    requirements.check_update("/", requirements.Interpreter(python, installed.ImportPaths(**paths)), current, new)
+    requirements.check_update(
+        "/", requirements.Interpreter(python, installed.ImportPaths(**paths)), current, new, "abc"
+    )
 
 
 @pytest.fixture(name="python", scope="module")

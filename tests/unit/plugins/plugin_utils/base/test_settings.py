@@ -57,7 +57,7 @@ def test_a_token_with_curly_quotes_is_rejected_without_showing_it():
 
 
 def test_an_empty_value_counts_as_not_set():
-    given = {"orchestrator_source": "", "orchestrator_port": None, "orchestrator_restart": "no"}
+    given = {"orchestrator_consensus": "", "orchestrator_port": None, "orchestrator_restart": "no"}
     assert _settings.validate(_role_options.options("orchestrator"), given) == ({"orchestrator_restart": False}, [])
 
 
@@ -72,7 +72,7 @@ def known():
 
 
 def test_a_misspelt_setting_suggests_the_right_one():
-    given = ["p2p_windw", "p2p_seed_count", "p2p_fail_om", "orchestrator_restrat", "orchestrator_sourc", "p2p_window"]
+    given = ["p2p_windw", "p2p_seed_count", "p2p_fail_om", "orchestrator_restrat", "orchestrator_sandbo", "p2p_window"]
     faults = _settings.find_misspelt(given, known())
     assert len(faults) == 5 and faults["orchestrator_restrat"] == "orchestrator_restart"
 
@@ -231,7 +231,7 @@ def test_an_operators_own_variable_is_accepted(own, warned):
     assert found.errors == [] and bool(found.warnings) == warned
 
 
-@pytest.mark.parametrize("name", ["orchestrator_shared_paths", "orchestrator_requirements_files", "p2p_gone"])
+@pytest.mark.parametrize("name", ["orchestrator_firewall_sources", "orchestrator_requirements_files", "p2p_gone"])
 def test_an_empty_text_leaves_a_list_as_it_is(name):
     assert _settings.validate(_role_options.options(name.partition("_")[0]), {name: ""}) == ({}, [])
 
@@ -254,8 +254,8 @@ def test_two_arguments_in_one_item_are_refused(given):
 
 
 def test_choices_ignore_case():
-    found, faults = _settings.validate(_role_options.options("orchestrator"), {"orchestrator_source": " Git"})
-    assert (found, faults) == ({"orchestrator_source": "git"}, [])
+    found, faults = _settings.validate(_role_options.options("orchestrator"), {"orchestrator_consensus": " Raft"})
+    assert (found, faults) == ({"orchestrator_consensus": "raft"}, [])
 
 
 @pytest.mark.parametrize("used", (5, 50, 70, 85))

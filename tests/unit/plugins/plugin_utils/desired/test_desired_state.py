@@ -23,7 +23,6 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import (
 from ansible_collections.ringrift.p2p.tests.support.desired_nodes import (
     CASES,
     FIELD,
-    FIELD_UNIT,
     HOSTS_FILE,
     PEERS,
     content,
@@ -165,11 +164,6 @@ def test_the_consensus_mode_is_only_written_if_the_operator_sets_it():
     assert "\nRINGRIFT_CONSENSUS_MODE=bully\n" in variables(given)
 
 
-def test_a_container_needs_no_package_index_for_its_own_orchestrator(rendered):
-    result = rendered["field-container"]
-    assert result["node"].releases_to_install() == [] and result["wanted"]["target"]["release"] is None
-
-
 def test_root_never_runs_a_users_files_in_a_container():
     result = made("node-1", dict(CASES["container"], vars={"orchestrator_user": "rented"}))
     started = content(result, "/etc/ringrift/on-start")
@@ -202,12 +196,7 @@ def test_only_values_that_need_a_restart_change_the_generation(rendered, tmp_pat
     after = copy.deepcopy(voter)
     target = rendered["voter"]["wanted"]["target"]
     after["observation"].update(
-        orchestrator={
-            "path": "/home/ubuntu/ringrift/ai-service",
-            "kind": "field",
-            "release": target["release"],
-            "interpreter": "/usr/bin/python3",
-        },
+        orchestrator={"path": "/home/ubuntu/ringrift/ai-service", "kind": "field", "interpreter": "/usr/bin/python3"},
         files={path: {"exists": True, "sha256": sha256} for path, sha256 in target["files"].items()},
         hosts_file={
             "path": "/home/ubuntu/ringrift/ai-service/config/distributed_hosts.yaml",
@@ -275,40 +264,12 @@ def test_the_user_of_a_provider_replaces_its_usual_ssh_user(tmp_path, ssh_user, 
     assert render(tmp_path, {"node": case})["node"]["service"]["user"] == user
 
 
-RELEASE = {"release": "e" * 16, "path": "/cache/e.tar.gz", "sha256": "0" * 64}
-CHECKOUT = dict(FIELD, path="/root/ringrift/ai-service", dirty=False)
-
-
-def deployed(orchestrator, errors=(), **variables):
-    """Return the files of a node to which the operator deploys a release."""
-    script = {**FIELD_UNIT, "kind": "on_start", "location": "/root/onstart.sh", "name": "onstart.sh"}
-    case = dict(
-        CASES["field"],
-        observation=observation(orchestrator=orchestrator, start_mechanisms=[script], init="none", errors=dict(errors)),
-        deployed=RELEASE if variables else None,
-        vars={"orchestrator_cluster_token": "t", **variables},
-    )
-    return made("own", case)
+CHECKOUT = dict(FIELD, path="/root/ringrift/ai-service")
 
 
 def seeded(result):
     """Return the source files whose seed lists are edited."""
     return [item["path"] for item in result["wanted"]["files"] if item.get("seeds")]
-
-
-def test_a_deployed_release_runs_with_the_containers_original_command(tmp_path):
-    result = deployed(CHECKOUT, orchestrator_source="git")
-    current = "/root/ringrift/ai-service/current"
-    assert files(result)[current]["link"] == "releases/" + RELEASE["release"]
-    found = environment_of(variables(result), tmp_path)
-    assert found["ORCHESTRATOR_FOLDER"] == found["PYTHONPATH"] == current
-    install = result["node"].releases_to_install()[0]
-    assert (install["bundle"], install["sha256"]) == (RELEASE["path"], RELEASE["sha256"])
-    assert install["interpreter"] == "/opt/venv/bin/python" and install["requirements"] == ["requirements.txt"]
-    # All releases share the node's data.
-    assert {"data", "models", "p2p_state"} <= set(install["shared"])
-    # A release is never edited, because its digest would change.
-    assert seeded(result) == []
 
 
 def test_the_orchestrators_user_has_to_write_its_claim_and_state():
@@ -325,54 +286,6 @@ def test_the_orchestrators_user_has_to_write_its_claim_and_state():
         "node"
     ].written_paths()
     assert "/srv/state" in written and "/root/ringrift/p2p_state" not in written
-
-
-def test_a_running_release_stays_without_a_setting():
-    running = dict(CHECKOUT, folder="/root/ringrift/ai-service/current", release="f" * 16)
-    result = deployed(running)
-    assert files(result)["/root/ringrift/ai-service/current"]["link"] == "releases/" + "f" * 16
-    assert result["wanted"]["target"]["release"] == "f" * 16
-    assert result["node"].releases_to_install() == [] and "ORCHESTRATOR_FOLDER=" in variables(result)
-    # The node has a release, but runs the checkout.
-    checkout = deployed(dict(running, folder="/root/ringrift/ai-service"))
-    assert "/root/ringrift/ai-service/current" not in files(checkout)
-    assert "ORCHESTRATOR_FOLDER=" not in variables(checkout)
-
-
-@pytest.mark.parametrize(
-    ("orchestrator", "variables", "message"),
-    [
-        (dict(CHECKOUT, dirty=True, changes=["scripts/x.py"]), {}, "below /root/ringrift/ai-service are changed"),
-        (dict(CHECKOUT, dirty=True), {"orchestrator_local_changes": "leave"}, None),
-        # The deployed release already runs, with these changes.
-        (dict(CHECKOUT, dirty=True, folder="/root/ringrift/ai-service/current", release=RELEASE["release"]), {}, None),
-        # The token of its original startup configuration stays on the node.
-        (CHECKOUT, {"orchestrator_cluster_token": ""}, None),
-    ],
-)
-def test_a_node_is_refused_if_something_would_be_lost(orchestrator, variables, message):
-    refusals = deployed(orchestrator, orchestrator_source="local", **variables)["node"].refusals()
-    assert [item for item in refusals if message and message in item] == refusals and bool(refusals) == bool(message)
-
-
-@pytest.mark.parametrize(
-    ("orchestrator", "variables", "is_refused"),
-    [
-        # Git has failed, or the whole probe has timed out.
-        (dict(CHECKOUT, dirty=None), {}, True),
-        ({}, {}, True),
-        (dict(CHECKOUT, dirty=None), {"orchestrator_local_changes": "leave"}, False),
-        # The probe has failed after the comparison.
-        (dict(CHECKOUT, dirty=False), {}, False),
-        # The deployed release already runs, so nothing is replaced.
-        (dict(CHECKOUT, dirty=None, folder="/root/ringrift/ai-service/current", release=RELEASE["release"]), {}, False),
-    ],
-)
-def test_a_deployment_is_refused_if_local_changes_are_unknown(orchestrator, variables, is_refused):
-    errors = {"orchestrator": "git diff: status 128"}
-    refusals = deployed(orchestrator, errors, orchestrator_source="local", **variables)["node"].refusals()
-    assert len(refusals) == is_refused
-    assert all("it is unknown whether files" in reason and "git diff: status 128" in reason for reason in refusals)
 
 
 def test_seeds_in_a_checkout_that_updates_itself_are_not_edited():

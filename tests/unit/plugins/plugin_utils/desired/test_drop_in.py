@@ -217,18 +217,10 @@ def test_the_added_arguments_are_the_same_in_the_next_run(init, own, tools, plan
     assert (again["generation"], again["node"].arguments()) == (first["generation"], has)
 
 
-def test_a_deployed_release_runs_with_the_original_command_and_state():
-    release = {"release": "r2", "path": "/x.tar.gz", "sha256": "0" * 64}
-    running = {"pid": 7, "argv": [], "environment": {}, "directory": "/srv/old"}
-    settings = {"source": "git", "repository": "x"}
-    first = ours(wanted(running=running, deployed=release, **settings))
-    current = f"{FIELD['path']}/current"
-    assert first[original_command.FOLDER_VARIABLE].strip('"') == first["PYTHONPATH"].strip('"') == current
-    assert first[STATE_DIR_VARIABLE] == "/srv/old/p2p_state"
-    # The folder of the state stays.
-    later = {**running, "directory": current, "environment": {STATE_DIR_VARIABLE: "/srv/old/p2p_state"}}
+def test_the_folder_of_the_state_and_the_switch_of_raft_stay():
+    running = {"pid": 7, "argv": [], "environment": {STATE_DIR_VARIABLE: "/srv/old/p2p_state"}, "directory": "/srv/new"}
     before = {"environment": {STATE_DIR_VARIABLE: "/srv/old/p2p_state", "RINGRIFT_RAFT_ENABLED": "false"}}
-    again = ours(wanted(running=later, written=before, deployed=release, **settings))
+    again = ours(wanted(running=running, written=before))
     assert again[STATE_DIR_VARIABLE] == "/srv/old/p2p_state" and again["RINGRIFT_RAFT_ENABLED"] == "false"
 
 

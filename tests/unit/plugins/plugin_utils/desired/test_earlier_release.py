@@ -179,7 +179,7 @@ def test_the_identity_prefix_changes_with_the_values_that_it_covers(whole):
     running process.
     """
     node = healthy._nodes(TEXT, sorted(whole), whole)[NODE]
-    assert node._identity("1" * 16) == "4-49107375ef60df"
+    assert node._identity() == "4-cfd5a0d4185367"
 
 
 # The arguments of 30be9b4 in a container, before the operator's extra arguments.

@@ -58,7 +58,7 @@ def entries(node: _image_supervisord.ImageNode) -> dict[str, dict[str, t.Any]]:
 def test_the_images_program_runs_the_start_script_without_a_second_supervisord(tmp_path: t.Any) -> None:
     node = container()
     found = entries(node)
-    assert node.refusals() == [] and node.releases_to_install() == []
+    assert node.refusals() == []
     assert _paths.START in found and _paths.KEEPER in found and _paths.ON_START not in found
     # The on-start script no longer starts an orchestrator.
     assert found["/root/onstart.sh"] == {"path": "/root/onstart.sh", "on_start": True}

@@ -39,9 +39,7 @@ def test_ringrifts_software_needs_the_switch_on_the_coordinator_only():
     field = {"kind": "field"}
     places = [{"location": "/etc/ringrift/node.conf", "line": 1, "value": "true", "effective": True}]
     changed = {name: observation(name, orchestrator=field) for name in NODES}
-    for settings in targets().values():
-        settings.pop("release")
-    wanted = {name: {key: value for key, value in item.items() if key != "release"} for name, item in targets().items()}
+    wanted = targets()
     result = diagnose(changed, plan(v1={"coordinator": True}), targets=wanted)
     assert codes(result, "v1") == ["COORDINATOR_ENV"]
     changed.update(

@@ -16,9 +16,7 @@ OLD, NEW = "0a1b2c3d4e" * 4, "5f6a7b8c9d" * 4
 MAC = "mac-studio"
 
 
-def find(
-    version, running, requested=None, *, responds=True, heard=True, scope=tuple(clusters.NODES), release=None, **entry
-):
+def find(version, running, requested=None, *, responds=True, heard=True, scope=tuple(clusters.NODES), **entry):
     """Return the findings about the revision of a leader that reports `version` as RingRift's orchestrator does."""
     status = {"node_id": MAC, "role": "leader", "leader_id": MAC, "self": {"version": version}}
     leader_view = view_from_samples(MAC, [{"time": 0.0, "status": status if responds else None, "health": None}])
@@ -30,7 +28,7 @@ def find(
         view["peers"][MAC] = {"moved": heard, "silent": not heard}
         software = {"revision": requested or running, "running_revision": running}
         observations[name] = clusters.field(name, orchestrator=software, view=view, others={MAC: leader_view})
-    targets = {name: {"revision": requested, "release": release} for name in scope}
+    targets = {name: {"revision": requested} for name in scope}
     findings = clusters.diagnose_only(observations, the_cluster=cluster, targets=targets)["findings"]
     return [finding for finding in findings if finding["code"] == "REVISION_SKEW"]
 
@@ -64,12 +62,6 @@ def test_an_unknown_revision_is_only_reported_by_an_update(version, responds):
     assert not find(version, NEW, responds=responds)
     (finding,) = find(version, NEW, NEW, responds=responds)
     assert finding["severity"] == "low" and finding["cause_name"] == "REVISION_SKEW.leader_not_updated"
-
-
-def test_a_new_release_does_not_reach_the_leader_either():
-    (finding,) = find(f"main@{OLD[:9]}", OLD, release="r2")
-    assert finding["cause_name"] == "REVISION_SKEW.leader_not_updated"
-    assert finding["first"] == "ansible-playbook ringrift.p2p.update"
 
 
 def test_a_leader_that_is_down_or_managed_is_not_reported():

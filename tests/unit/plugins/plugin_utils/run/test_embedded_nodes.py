@@ -6,8 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _result
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import FIRST_CHECK
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _uninstall_text, _waves
@@ -70,11 +69,6 @@ def test_its_removal_is_done_although_quorum_and_leader_are_gone(observed):
     report = _report.build(before, after, {}, run)
     assert report["before"]["leader_agreed"] and not report["after"]["quorum"]["ok"]
     assert report["reached"] and _result.status(report) == "done"
-
-
-def test_its_source_is_refused_with_the_upgrade_step():
-    _values, (error,) = _settings.validate(_role_options.options("orchestrator"), {"orchestrator_source": "Embedded"})
-    assert "removed in 2.0.0" in error and "ringrift.p2p.uninstall" in error
 
 
 @pytest.mark.parametrize(

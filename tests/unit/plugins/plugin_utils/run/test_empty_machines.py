@@ -216,12 +216,8 @@ def test_the_operators_interpreter_is_the_base_of_the_environment_which_later_ru
 def test_a_python_that_is_too_old_is_named_with_the_other_obstacles(rented):
     machine = software(rented)["empty_machine"]
     machine["missing_programs"], machine["pythons"][0]["version"] = ["lsof"], "3.10.12"
-    judgement = judge(rented, given=healthy.given_with(orchestrator_repository_key_file="~/.ssh/deploy"))
-    assert judgement["refused"][FRESH] == [
-        "it lacks lsof",
-        "it has Python 3.10.12, and RingRift needs >=3.11",
-        "it can't use orchestrator_repository_key_file",
-    ]
+    judgement = judge(rented)
+    assert judgement["refused"][FRESH] == ["it lacks lsof", "it has Python 3.10.12, and RingRift needs >=3.11"]
 
 
 @pytest.mark.parametrize(

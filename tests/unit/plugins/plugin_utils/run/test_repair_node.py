@@ -16,23 +16,14 @@ FETCHES = {"path": "/p", "revision": "r", "reference": None, "interpreter": "pyt
 
 def test_all_needed_steps_run_in_order():
     node = acts.Node({})
-    releases = [
-        {"root": "/a", "release": "1", "bundle": "/built"},
-        {"root": "/b", "release": "2", "bundle": "/own", "sha256": "2"},
-    ]
-    outcome = node.repair(
-        [{"path": "/secret"}], **{"rivals": "pause", "overlay": DAEMON, "installs": releases, "fetches": FETCHES}
-    )
+    outcome = node.repair([{"path": "/secret"}], **{"rivals": "pause", "overlay": DAEMON, "fetches": FETCHES})
     assert node.calls == [
         "rival_managers paused",
         "command systemctl start tailscaled",
-        "orchestrator_release",
-        "orchestrator_release",
         "orchestrator_checkout",
         "node_config",
     ]
-    assert [node.given[place]["bundle"] for place in (2, 3)] == ["/built", "/own"]
-    assert "reference" not in node.given[4] and node.given[5]["files"] == [{"path": "/a"}, {"path": "/secret"}]
+    assert "reference" not in node.given[2] and node.given[3]["files"] == [{"path": "/a"}, {"path": "/secret"}]
     assert not outcome.failure
 
 
@@ -56,9 +47,9 @@ def test_the_files_are_written_even_if_tailscale_does_not_start():
 
 
 def test_the_remaining_steps_are_skipped_after_a_failure():
-    node = acts.Node({"orchestrator_release": {"failed": True, "msg": "no space"}})
-    outcome = node.repair(installs=[{"root": "/a", "release": "1", "bundle": "/own"}])
-    assert node.calls == ["orchestrator_release"] and outcome.failure["msg"] == "no space"
+    node = acts.Node({"orchestrator_checkout": {"failed": True, "msg": "no space"}})
+    outcome = node.repair(fetches=FETCHES)
+    assert node.calls == ["orchestrator_checkout"] and outcome.failure["msg"] == "no space"
 
 
 @pytest.mark.parametrize(

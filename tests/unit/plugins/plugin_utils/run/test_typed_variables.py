@@ -38,7 +38,6 @@ def outcome(playbook, typed, stored=(), nodes=tuple(NODES)):
         ("stabilize", {"p2p_force_restart": "true"}, "error", "p2p.restart -l <node>`"),
         ("stabilize", {"p2p_protect": "true"}, "error", "p2p.setup`"),
         ("plan", {"p2p_protect_by_restart": "true"}, "error", "p2p.setup`"),
-        ("stabilize", {"orchestrator_revision": "main", "orchestrator_source": "git"}, "accepted", ""),
         ("update", {"orchestrator_revision": "main", "ansible_user": "x", "p2p_hosts_file": "y"}, "accepted", ""),
         ("stabilize", {"p2p_update": "true"}, "error", "p2p.update`"),
         ("stabilize", {"upgrade": "yes"}, "error", "p2p.update`"),
@@ -72,10 +71,6 @@ def test_a_typed_variable(playbook, typed, expected, text):
 
 def test_a_variable_that_the_inventory_uses_is_the_operators_own():
     assert outcome("update", {"level": "DEBUG"}, {"orchestrator_environment": {"LOG": "{{ level }}"}})[0] == "accepted"
-
-
-def test_a_revision_takes_effect_with_a_deployment_in_the_settings_file():
-    assert outcome("stabilize", {"orchestrator_revision": "v2"}, {"orchestrator_source": "git"})[0] == "accepted"
 
 
 def test_a_maintenance_may_name_the_node_to_which_the_run_is_limited():

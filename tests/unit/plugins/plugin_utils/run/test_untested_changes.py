@@ -21,14 +21,13 @@ def plan(observed, task="stabilize", **settings):
     return healthy.judge(TEXT, list(observed), observed, given=healthy.given_with(**settings), settings={"task": task})
 
 
-def deployment(observed, *names):
-    """Return the run plan that gives these nodes a release."""
-    release = {"release": "e" * 16, "path": "/cache/e.tar.gz", "sha256": "0" * 64}
+def with_new_setting(observed, *names):
+    """Return the run plan that gives these nodes another option."""
 
     def given(name, *_node):
-        return ({"orchestrator_source": "local"} if name in names else {}), []
+        return ({"orchestrator_extra_args": ["--training-only"]} if name in names else {}), []
 
-    return healthy.judge(TEXT, list(observed), observed, given=given, find_release=lambda _settings: release)
+    return healthy.judge(TEXT, list(observed), observed, given=given)
 
 
 def changes(run_plan):
@@ -61,15 +60,10 @@ def test_other_files_with_the_same_settings_are_a_plain_repair():
     assert changes(plan(observed)) == {()}
 
 
-def test_another_release_is_a_change_of_code():
-    observed = healthy.cluster(TEXT)
-    assert deployment(observed, WORKER)["nodes"][WORKER]["changes"] == ["code"]
-
-
 @pytest.mark.parametrize(("failed_at", "is_repairable"), [("join", False), ("exit", False), ("guard", True)])
 def test_a_change_that_has_failed_is_not_offered_as_a_repair(failed_at, is_repairable):
     observed = healthy.cluster(TEXT)
-    run_plan = deployment(observed, WORKER, VOTER)
+    run_plan = with_new_setting(observed, WORKER, VOTER)
     wave = _waves.next_wave(acts.state(run_plan), 0.0)
     assert wave["nodes"] == [WORKER]
     outcomes = {WORKER: acts.failed(failed_at=failed_at), VOTER: NodeOutcome()}
@@ -84,7 +78,7 @@ def test_a_change_that_has_failed_is_not_offered_as_a_repair(failed_at, is_repai
 @pytest.mark.parametrize(("lasting", "command"), [([], ""), ([WORKER], "ansible-playbook ringrift.p2p.rollback")])
 def test_an_update_that_was_rolled_back_needs_no_command(failed_at, lasting, command):
     observed = healthy.cluster(TEXT)
-    run_plan = deployment(observed, WORKER)
+    run_plan = with_new_setting(observed, WORKER)
     state = acts.state(
         run_plan, {WORKER: acts.failed(failed_at=failed_at)}, _waves.next_wave(acts.state(run_plan), 0.0)
     )
