@@ -360,7 +360,7 @@ options:
           that runs is started again even if nothing else starts one.
         type: list
         elements: str
-        choices: [code, hosts_file, repairs]
+        choices: [code, hosts_file, repairs, token]
         default: []
         version_added: 1.7.0
       branch:

@@ -34,8 +34,8 @@ HOSTS_FILE_OPTIONS = {
     "modified": {"type": "float"},
 }
 # What a rollback can leave as it is now.
-Retained = t.Literal["code", "hosts_file", "repairs"]
-RETAIN_OPTION = {"type": "list", "elements": "str", "choices": ["code", "hosts_file", "repairs"], "default": []}
+Retained = t.Literal["code", "hosts_file", "repairs", "token"]
+RETAIN_OPTION = {"type": "list", "elements": "str", "choices": list(t.get_args(Retained)), "default": []}
 
 
 class _HostsFileDate(t.TypedDict, total=False):

@@ -9,7 +9,9 @@ Root runs programs from that folder, so no other user may replace its files.
 from __future__ import annotations
 
 import contextlib
+import grp
 import os
+import pwd
 import stat
 import typing as t
 
@@ -30,7 +32,7 @@ def take_over(paths: t.Iterable[str]) -> str | None:
             return None
         if not before.st_mode & stat.S_IXOTH:
             for name in os.listdir(descriptor):
-                _keep_private(descriptor, name, before)
+                _keep_readers(descriptor, name, before)
         os.fchown(descriptor, 0, 0)
         os.fchmod(descriptor, MODE)
     finally:
@@ -38,19 +40,40 @@ def take_over(paths: t.Iterable[str]) -> str | None:
     return f"gave {folder} to root, with mode {MODE:04o}"
 
 
-def _keep_private(folder: int, name: str, before: os.stat_result) -> None:
-    """Keep other users from reading a file that only its closed folder has protected. The former owner still can."""
+def _keep_readers(folder: int, name: str, before: os.stat_result) -> None:
+    """Give a file the restrictions of its closed folder, so that the same users can read it once the folder is open."""
     with contextlib.suppress(OSError):
         descriptor = os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder)
         try:
             status = os.fstat(descriptor)
             # A hard link may lead to any file of the machine.
-            if not (stat.S_ISDIR(status.st_mode) or (stat.S_ISREG(status.st_mode) and status.st_nlink == 1)):
-                return
-            mode = status.st_mode & stat.S_IRWXU
-            if before.st_uid not in (0, status.st_uid) and status.st_mode & stat.S_IROTH:
-                os.fchown(descriptor, -1, before.st_gid)
-                mode |= (status.st_mode & (stat.S_IROTH | stat.S_IXOTH)) << 3
-            os.fchmod(descriptor, mode)
+            if stat.S_ISDIR(status.st_mode) or (stat.S_ISREG(status.st_mode) and status.st_nlink == 1):
+                uid, gid, mode = _access_within(status, before)
+                os.fchmod(descriptor, mode & stat.S_IRWXU)
+                os.fchown(descriptor, uid, gid)
+                os.fchmod(descriptor, mode)
         finally:
             os.close(descriptor)
+
+
+def _access_within(file: os.stat_result, folder: os.stat_result) -> tuple[int, int, int]:
+    """Return the owner, the group and the mode that admit the users whom both a file and its closed folder admit."""
+    uid, gid, mode = file.st_uid, file.st_gid, file.st_mode & stat.S_IRWXU
+    has_other_owner, members = folder.st_uid not in (0, uid), _members(folder.st_gid)
+    # A user's personal group stands for that user.
+    is_personal = has_other_owner and members <= {folder.st_uid}
+    group_enters = bool(folder.st_mode & stat.S_IXGRP) or is_personal
+    if group_enters and gid == folder.st_gid:
+        mode |= file.st_mode & stat.S_IRWXG
+    elif group_enters and file.st_mode & stat.S_IROTH:
+        gid, mode = folder.st_gid, mode | (file.st_mode & (stat.S_IROTH | stat.S_IXOTH)) << 3
+    owner_could_read = file.st_mode & (stat.S_IRGRP if folder.st_uid in _members(file.st_gid) else stat.S_IROTH)
+    owner_can_read = mode & stat.S_IRGRP and (is_personal or folder.st_uid in members)
+    if has_other_owner and uid == 0 and owner_could_read and not owner_can_read:
+        uid = folder.st_uid
+    return uid, gid, mode
+
+
+def _members(gid: int) -> set[int]:
+    names = {name for group in grp.getgrall() if group.gr_gid == gid for name in group.gr_mem}
+    return {user.pw_uid for user in pwd.getpwall() if user.pw_gid == gid or user.pw_name in names}

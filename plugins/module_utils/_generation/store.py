@@ -21,7 +21,7 @@ from .._release.layout import ReleaseError
 from .._ringrift.launch import TOKEN_FILE
 from .._starts import on_start_edit
 from .._starts.discovery import script_reader
-from . import entries, history, path_states, preflight, restored_state, shared_folder, text_edits
+from . import current_token, entries, history, path_states, preflight, restored_state, shared_folder, text_edits
 from .entries import CommandRequest, FileEntry, GenerationError
 from .history import History, Situation, Transition
 from .path_states import ABSENT, DIFF_FLAGS, HOSTS_FILE_SUFFIX, Diff, PathState, PathStates
@@ -141,6 +141,8 @@ class Store:
             states = restored_state.without(step.states, retain)
             if "hosts_file" in retain:
                 states = restored_state.without_deleted_coordinator(states, self.storage)
+            if "token" in retain:
+                states = current_token.kept(states, self.storage)
             return step._replace(states={path: path_states.on_branch(state, branch) for path, state in states.items()})
 
         prepare = functools.partial(history.with_repairs_apart, run=run) if "repairs" in retain else None
@@ -168,8 +170,13 @@ class Store:
             )
 
     def absent(self, check: bool = False) -> GenerationResult:
-        """Restore the original files, as they were before the first generation."""
-        return self._apply_transition(check, history.plan_rollback_to_origin)
+        """Restore the original files, as they were before the first generation. The node keeps its token."""
+
+        def plan(old_history: History) -> Transition | None:
+            step = history.plan_rollback_to_origin(old_history)
+            return step._replace(states=current_token.kept(step.states, self.storage)) if step else None
+
+        return self._apply_transition(check, plan)
 
     def forward(self, check: bool = False) -> GenerationResult:
         """Reapply what the last rollback undid, for example because the restored files do not work."""
@@ -358,6 +365,9 @@ class Store:
         reader = entry.get("readable_by")
         group = entry.get("group") if reader is None else files.ids_of(reader).gid
         owner = files.ids_of(entry.get("owner"), group)
+        if path.endswith(TOKEN_FILE) and before["kind"] == "file" and int(before["mode"], 8) & 0o047 == 0o040:
+            # RingRift's other services read the token through this group.
+            mode, owner = "0640", owner._replace(gid=before["gid"])
         if command_of is not None:
             return self._file_state(
                 path, self._original_command(command_of, before), entry.get("mode") or "0700", owner

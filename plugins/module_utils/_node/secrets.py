@@ -77,9 +77,12 @@ _ASSIGNMENT_LINE = re.compile(
 _ASSIGNMENT_WORD = re.compile(
     r"(?P<name>(?P<quote>['\"])[A-Za-z_][A-Za-z0-9_.-]*)(?P<between>=)(?P<value>(?:(?!(?P=quote)).)+)"
 )
-# In a sentence, the words after "token:" are no value. Nor are a variable's name, a path or an error number.
+# Any word may be a password, so only these begin a sentence after "token:". So do one of RingRift's variables, a path
+# and an error number.
 _SENTENCE = re.compile(
-    r"[A-Z]?[a-z']{1,20},? [A-Za-z$(`/~]|[a-z]{1,8} --|[A-Z]{1,20}_[A-Z_]{1,60}\b|[~/][\w.-]{0,60}/|\[Errno "
+    r"(?i:a|an|the|no|not|none|it|this|is|was|set|put|pass|use|give|create|check|run|see|cannot|can't|could|missing"
+    r"|empty|invalid|expected|required|permission|file),? [A-Za-z$(`/~-]|RINGRIFT_[A-Z_]{1,60}\b|[~/][\w.-]{0,60}/"
+    r"|\[Errno "
 )
 # A command line may have any word after an option, so only these count as a sentence.
 _AFTER_OPTION = re.compile(r"(?:and|or|to|is|was|if|in|on|for|with|when|instead|option|argument|must|requires)[ ,.:]")

@@ -15,6 +15,7 @@ from ..._desired import _desired_state, _paths
 from ..._records._run_types import NodeWork
 from .._state import RunState
 from ..calls._node_action import NodeAction, module_caller
+from ..request import _controller
 from ..work._keep_house import NodeHousekeeping
 from ..work._repair_node import GenerationWrite, LockRecord, NodeReadiness
 
@@ -68,6 +69,9 @@ class WriteGeneration(_PreparationStep):
             token = rendered("cluster_token") or http.read_token(state.plan.get("token_file"))
             if not token:
                 raise AnsibleActionFail(f"{state.plan.get('token_file')} no longer has the cluster's token")
+            if "token_file" in state.plan and not self._task.check_mode:
+                # The mark must go first, because the run may be interrupted at any time.
+                _controller.mark_token_used(state.plan["token_file"])
             entries.append(_desired_state.token_entry(token, work["user"], observation))
         if _paths.SECRETS in work["secrets"]:
             environment = rendered("environment")

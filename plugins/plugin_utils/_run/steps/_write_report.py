@@ -21,7 +21,7 @@ from ..._report import _evidence, _report, _report_files, _reports_directory, _r
 from .._state import RunState
 from ..mac import _mac_outcome
 from ..plan import _rollback, _update_check, _update_runs, _waves
-from ..request import _command_line, _controller, _inputs, _invocation, _stated_request, _task_context
+from ..request import _command_line, _inputs, _invocation, _stated_request, _task_context
 from ..resume import _fulfilment, _later_runs, _long_wait
 from ..resume._task_memory import TaskMemory
 from ..work import _finalize, _model_copies, _preparation, _second_pass, _soak
@@ -53,8 +53,6 @@ class WriteReport(_task_context.ControllerAction):
             forget=not (state.only_diagnoses or self._task.check_mode),
         )
         report["run"]["open_tasks"] = memory.after_run(report)
-        if "token_file" in judgement and report["run"].get("written") and not self._task.check_mode:
-            _controller.mark_token_used(judgement["token_file"])
         if _second_pass.is_due(state):
             result = _finished(report, _written(report, audit, setup["settings"]), judgement)
             roles = {name: _preparation.role_of(state, name) for name in judgement.get("installations", ())}

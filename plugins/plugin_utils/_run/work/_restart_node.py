@@ -6,6 +6,7 @@
 import time
 import typing as t
 
+from ....module_utils._generation.restored_state import Retained
 from ....module_utils._service import busy
 from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePolicy, RestoreOptions, ServiceOptions
 from ..._base._outcome import OutcomeStatus
@@ -83,6 +84,8 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
 class NodeRestart(NodeSteps):
     """The restart of one node."""
 
+    # The operator may have replaced the token after a leak.
+    RETAINED: tuple[Retained, ...] = ("token",)
     # The plan has found jobs that delay it.
     expects_jobs = False
 
@@ -138,7 +141,7 @@ class NodeRestart(NodeSteps):
             "generation": generation,
             "run": run,
             "hosts_file": hosts_file,
-            "retain": rollback.get("retain", []),
+            "retain": [*rollback.get("retain", []), *self.RETAINED],
             "branch": rollback.get("branch"),
         }
         if rollback["as_before"] and not rollback["files_only"]:

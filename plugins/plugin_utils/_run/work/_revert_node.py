@@ -31,6 +31,8 @@ def revert_options(state: RunState, name: str, last: Wave) -> ServiceOptions:
 class NodeRevert(NodeRestart):
     """A rollback within a run. It passes the same gate, and keeps the results of the node's first restart."""
 
+    # The other nodes still use the token from before this run.
+    RETAINED = ()
     # The hosts file that a reverted new leader gets instead of its own old copy.
     hosts_file: HostsFileRequest | None = None
 

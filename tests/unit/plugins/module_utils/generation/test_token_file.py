@@ -65,3 +65,41 @@ def test_neither_a_rollback_nor_a_removal_deletes_the_token(tmp_path, folder, un
 def test_the_default_file_counts_where_the_orchestrator_reads_it(tmp_path, code, environment, token):
     texts = {TOKEN_FILE: "default\n", "/etc/other": "other\n", **{f"/srv/{path}": "" for path in code}}
     assert tokens.configured(host_tree.planted(tmp_path, texts), None, environment, "/srv") == token
+
+
+UNDOS = [lambda store: store.rolled_back(retain=["token"]), Store.absent]
+
+
+@pytest.mark.parametrize("undo", UNDOS)
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("cluster_auth_token", "{}\n"),
+        ("node.conf", 'A=1\nRINGRIFT_CLUSTER_AUTH_TOKEN="{}"\nB=2\n'),
+        ("command", "exec python p2p.py --auth-token {} --port 1\n"),
+    ],
+)
+def test_no_undo_writes_a_token_that_was_replaced(tmp_path, folder, undo, name, text):
+    store, path = Store(str(tmp_path / "state")), folder / name
+    path.write_text(text.format("leaked"))
+    store.present([{"path": str(path), "content": text.format("leaked") + "\n"}], (), "g1")
+    path.write_text(text.format("fresh"))
+    undo(store)
+    assert path.read_text() == text.format("fresh")
+
+
+@pytest.mark.parametrize("undo", UNDOS)
+def test_a_deleted_file_of_an_earlier_release_returns_with_the_current_token(tmp_path, folder, undo):
+    store, former = Store(str(tmp_path / "state")), folder / "cluster-token"
+    former.write_text("leaked\n")
+    store.present([{"path": str(folder / "cluster_auth_token"), "secret": "fresh"}], [str(former)], "g1")
+    undo(store)
+    assert former.read_text() == "fresh\n"
+
+
+def test_the_revert_of_a_failed_run_restores_the_token_that_the_others_use(tmp_path, folder):
+    store, token = Store(str(tmp_path / "state")), folder / "cluster_auth_token"
+    token.write_text("working\n")
+    store.present([{"path": str(token), "secret": "wrong"}], (), "g1")
+    store.rolled_back("g1")
+    assert token.read_text() == "working\n"

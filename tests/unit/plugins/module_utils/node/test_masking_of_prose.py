@@ -30,6 +30,9 @@ def test_a_sentence_stays(line):
     [
         "password: swordfish and more words",
         "login failed with password: swordfish",
+        "ERROR login with password: swordfish was rejected",
+        "ERROR peer sent token: swordfish, which is wrong",
+        "ERROR peer sent secret: swordfish --retry",
         "using token: swordfish42 for the peer",
         'sent {"token": "swordfish is it"}',
         "with token=swordfish and more",
