@@ -8,6 +8,7 @@ from __future__ import annotations
 import subprocess
 
 SCRIPT = "ai-service/scripts/p2p_orchestrator.py"
+NETWORK = "ai-service/models/canonical_hex8_2p.pth"
 SOURCE = 'import json\n\nBOOTSTRAP_SEEDS = ["100.64.0.1:8770"]\n'
 
 
@@ -24,3 +25,18 @@ def commit(tree, text, name=SCRIPT):
     git(tree, "add", "--all")
     git(tree, "commit", "--quiet", "--message", "x")
     return git(tree, "rev-parse", "HEAD")
+
+
+def checksum_commits(tree, *texts):
+    """Create a commit for each text of a network's checksum, or without that file for None. Check out the first."""
+    git(tree, "init", "--quiet", "--initial-branch=main")
+    path, commits = tree / f"{NETWORK}.sha256", []
+    path.parent.mkdir(parents=True)
+    (path.parent / "README").touch()
+    for number, text in enumerate(texts):
+        path.unlink(missing_ok=True)
+        if text:
+            path.write_text(text)
+        commits.append(commit(tree, f"version = {number}\n"))
+    git(tree, "checkout", "--quiet", "-b", "work", commits[0])
+    return commits

@@ -183,7 +183,7 @@ class Checkout(Repository):
             if unpushed:
                 raise ReleaseError(
                     f"{self.tree} has {unpushed} commits that its remote doesn't have, or lost in a force-push. Push "
-                    "them, or discard them with git fetch && git reset --hard @{upstream}, then repeat the run"
+                    "them, or discard them with git fetch && git reset --keep @{upstream}, then repeat the run"
                 )
             steps = switch.plan(self, revision, f"{BRANCH_PREFIX}{branch}" if branch else reference, objects)
             self.check_packages(revision, interpreter, requirements, paths, objects)
@@ -208,12 +208,13 @@ class Checkout(Repository):
         requirements: t.Sequence[str],
         paths: installed.ImportPaths,
         objects: t.Mapping[str, str],
+        running: str = "HEAD",
     ) -> None:
-        """Raise MissingPackages if the interpreter lacks what a downloaded revision adds or changes."""
+        """Raise MissingPackages if the interpreter lacks what a downloaded revision needs beyond the running one."""
         # Imported here, because it is slow to import and only updates need it.
         from .requirements import Interpreter, check_update
 
-        current, new = (self._read_requirements(requirements, commit, objects) for commit in ("HEAD", revision))
+        current, new = (self._read_requirements(requirements, commit, objects) for commit in (running, revision))
         check_update(self.path, Interpreter(interpreter, paths), current, new, revision[:12])
 
     def _is_shallow(self) -> bool:

@@ -5,7 +5,7 @@
 
 Git exits with 0 if it can't replace a file, and a killed git leaves its work half done. The files that remain from
 another commit are *stale*, and so are those that an unfinished switch has cut short. Git has their content, so
-replacing them loses nothing, unlike replacing an edit.
+replacing them loses nothing, unlike replacing an edit. The checksums of networks never count (see `checksums`).
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import stat
 import typing as t
 
 from .._node.privileges import acting_as
+from .._ringrift.layout import CHECKSUM
 from . import ownership
 from .layout import ReleaseError
 from .repository import Repository
@@ -53,7 +54,7 @@ def tracked_changes(repository: Repository) -> dict[str, bool]:
     """Return the tracked files that differ from the commit, and for each whether the difference is staged."""
     options = ("--porcelain", "-z", "--untracked-files=no", "--no-renames", "--ignore-submodules")
     entries = repository.git("status", *options, strip=False).split("\0")
-    return {entry[3:]: entry[0] != " " for entry in entries if entry}
+    return {entry[3:]: entry[0] != " " for entry in entries if entry and not CHECKSUM.fullmatch(entry[3:])}
 
 
 def changes_to(
@@ -70,7 +71,7 @@ def changes_to(
     for description, name in zip(fields[::2], fields[1::2]):
         # It has the two modes, the two IDs and a letter.
         words = description.lstrip(":").split()
-        if _SUBMODULE_MODE not in words[:2]:
+        if _SUBMODULE_MODE not in words[:2] and not CHECKSUM.fullmatch(name):
             current, other = (version if version.strip("0") else MISSING for version in words[2:4])
             changes.append(Change(name, current, other))
     return changes

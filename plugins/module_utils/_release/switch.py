@@ -12,7 +12,7 @@ import typing as t
 
 from .._node import training_services
 from .._node.privileges import acting_as
-from . import differences, ownership, space
+from . import checksums, differences, ownership, space
 from .differences import MISSING, Differences
 from .layout import ReleaseError
 from .repository import Repository, listed
@@ -85,7 +85,7 @@ def edits_error(repository: Repository, names: t.Sequence[str]) -> ReleaseError:
     preparation = f"run `{repository.chown_command()}`, and " if any(repository.check_access(names)) else ""
     return ReleaseError(
         f"{repository.tree} has local changes ({listed(names)}). On the node, {preparation}set them aside with "
-        "`git stash` as the checkout's owner, then repeat the run"
+        f"`{checksums.STASH}` as the checkout's owner, then repeat the run"
     )
 
 
@@ -134,7 +134,8 @@ def _position(repository: Repository) -> tuple[str, str | None]:
 
 def _check_out(repository: Repository, revision: str, branch: str | None) -> None:
     target = ["-B", branch, revision] if branch else ["--detach", revision]
-    repository.git("checkout", "--quiet", "--no-overwrite-ignore", *target)
+    with checksums.kept(repository, revision):
+        repository.git("checkout", "--quiet", "--no-overwrite-ignore", *target)
 
 
 def _revert(

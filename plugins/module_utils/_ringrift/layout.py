@@ -52,6 +52,10 @@ CHECKPOINT = re.compile(r"_(\d{8}_\d{6}|averaged)\.pth$")
 MODEL_UPLOAD = re.compile(r"\baws s3 cp \S*candidate_\S*\.pth s3://")
 # It delivers the results of its other trainings, such as those of `/training/start`, in other ways.
 CANDIDATE_TRAINING = re.compile(r" -m app\.training\.train .*--save-path models/candidate_")
+# Git tracks the checksum beside a network, but not the network. A promotion rewrites both, and RingRift refuses a
+# network that differs from its checksum.
+CHECKSUM_SUFFIX = ".sha256"
+CHECKSUM = re.compile(r"(.*/)?models/.*\.sha256")
 CANDIDATE_PREFIX = "candidate_"
 # RingRift loads this file itself, and the environment wins.
 LOCAL_DOTENV = DOTENV_FILES[0]

@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ...module_utils._release import checksums
 from ...module_utils._ringrift.launch import (
     ADVERTISE_HOST_VARIABLE,
     MEMBERSHIP_VARIABLE,
@@ -174,7 +175,8 @@ CAUSES: dict[Cause, Entry] = {
     "CHECKOUT_DIFFERS.edited": Entry(
         "low",
         "The node's checkout has edited files, so updates skip it",
-        "Set the edits aside with `git stash` on the node. If you need them, make them in your own working copy.",
+        f"Set the edits aside with `{checksums.STASH}` on the node, which leaves the networks' checksums. If you need "
+        "them, make them in your own working copy.",
         first=Command(f"{UPDATE} --check", "reads"),
     ),
     "RESTART_PENDING": Entry(

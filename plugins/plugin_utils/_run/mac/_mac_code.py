@@ -8,7 +8,7 @@ import shutil
 import typing as t
 
 from ....module_utils._node import command, secrets
-from ....module_utils._release import installed
+from ....module_utils._release import checksums, installed
 from ....module_utils._release.checkout import Checkout as Repository
 from ....module_utils._release.layout import MissingPackages, ReleaseError
 from . import _local_mac
@@ -75,12 +75,20 @@ def missing_packages(agent: Agent, commit: str, requirements: t.Sequence[str]) -
 
 def move_back(folder: str, commit: str) -> None:
     """Move the branch to an earlier commit. Git refuses if that would lose an edit."""
-    git(folder, "reset", "--quiet", "--keep", commit)
+    _move(folder, commit, "reset", "--keep")
 
 
 def fast_forward(folder: str, commit: str) -> None:
     """Move the branch to `commit`. Git refuses if that would overwrite a file, even an ignored one."""
-    git(folder, "merge", "--quiet", "--ff-only", "--no-overwrite-ignore", "--no-autostash", commit)
+    _move(folder, commit, "merge", "--ff-only", "--no-overwrite-ignore", "--no-autostash")
+
+
+def _move(folder: str, commit: str, *arguments: str) -> None:
+    try:
+        with checksums.kept(Repository(folder), commit):
+            git(folder, *arguments, "--quiet", commit)
+    except ReleaseError as exc:
+        raise OSError(str(exc)) from exc
 
 
 def undo_move(before: Checkout, commit: str) -> None:
@@ -88,7 +96,7 @@ def undo_move(before: Checkout, commit: str) -> None:
     now = _local_mac.read_checkout(before.folder, commit, before.requested_branch)
     if (now.head, now.branch) != (commit, before.branch):
         raise OSError(f"{before.folder} has changed since, so it was not moved back to {before.head[:7]}")
-    git(before.folder, "reset", "--quiet", "--keep", before.head)
+    move_back(before.folder, before.head)
 
 
 def check_imports(agent: Agent) -> None:
