@@ -100,7 +100,7 @@ matrix: setup ## each Python of the nodes, the refusal of an old controller, and
 	$(if $(OPTIONS),,$(MAKE) unit-user)
 
 scenarios: ## the longer scenarios, and the demo
-	$(MAKE) molecule SCENARIOS="roles $(if $(SHORT),,default nat seeds voters lost_voters cluster field releases sources)"
+	$(MAKE) molecule SCENARIOS="roles $(if $(SHORT),,default nat seeds voters lost_voters cluster field releases deployed)"
 	$(if $(SHORT),,$(MAKE) demo demo-down OPTIONS=--small)
 
 # These programs build their clusters from public addresses.

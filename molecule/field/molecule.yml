@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # A cluster that runs its own orchestrator, or what stands in for it here, is repaired one provider at a time: prepare goes through the steps up to the
-# voters, converge repairs these, idempotence runs again. Nothing says what runs (orchestrator_source is unset), every provider starts it in its own way,
+# voters, converge repairs these, idempotence runs again. Every provider starts it in its own way,
 # three voters are three leaders, and one node each has a stale claim, no relay, no reachable seed, two managers, a unit of another name. Jobs run, and
 # loops are blocked for seconds.
 provisioner:
