@@ -143,3 +143,16 @@ def test_an_own_variable_does_not_move_the_leader(outdated):
     report = json.loads((outdated.folder / "reports" / "latest" / "report.json").read_text())
     assert status == 0 and not report["run"].get("leader") and restarts(outdated), output
     assert "run `ansible-playbook ringrift.p2p.stabilize -e p2p_leader=nebius-2`" in output, output
+
+
+@pytest.mark.parametrize("source_of_node", ["git", "present"])
+def test_a_removed_setting_is_refused_even_as_a_template_outside_the_limit(tmp_path, source_of_node):
+    nodes = fake_nodes.Nodes(tmp_path, 3)
+    template = f"{{{{ '{source_of_node}' if inventory_hostname == 'vultr-1' else 'present' }}}}"
+    set_own_variables(nodes, orchestrator_source=template)
+    status, output = run(nodes, "ringrift.p2p.stabilize", "-l", "hetzner-0")
+    if source_of_node == "present":
+        assert status == 0, output
+    else:
+        assert status == 2 and "orchestrator_source is no longer a setting" in output, output
+        assert nodes.remote() == []
