@@ -29,7 +29,8 @@ EMPTY, BESIDE_CHECKOUT = DEPLOYED = ("lambda-gh200-1", "nebius-h100-1")
 PATHS = {name: node.path for name, node in topology.nodes(topology.load()).items()}
 # RingRift saves the models of pushed trainings beside its own folder.
 KEPT = ("current/data/games.db", "current/models/best.pth", "current/logs/old.log", "releases/models/pushed.pth")
-FAST = "-e p2p_soak=0"
+# The stand-in starts without the packages that an empty machine lacks.
+OPTIONS = ("--extra-vars=p2p_soak=0", "--extra-vars=orchestrator_requirements_files=[]")
 
 
 def processes(node):
@@ -56,10 +57,10 @@ def first_release(tmp_path_factory):
         "orchestrator_local_path": f"{folder}/code",
         "orchestrator_cache_dir": f"{folder}/cache",
     }
-    history.play(history.Run("52661b40", dict.fromkeys(DEPLOYED, settings)), *FAST.split())
+    history.play(history.Run("52661b40", dict.fromkeys(DEPLOYED, settings)), *OPTIONS)
     first = release(BESIDE_CHECKOUT)
     (folder / "code/later.py").touch()
-    history.play(history.Run("52661b40", {BESIDE_CHECKOUT: {}}), *FAST.split())
+    history.play(history.Run("52661b40", {BESIDE_CHECKOUT: {}}), *OPTIONS)
     assert release(EMPTY) == first != release(BESIDE_CHECKOUT)
     for node in DEPLOYED:
         as_owner(node, "mkdir -p releases/models; " + "; ".join(f"echo kept >{path}" for path in KEPT))
