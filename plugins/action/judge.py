@@ -22,7 +22,7 @@ from ..plugin_utils._records._run_types import RunPlan
 from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
 from ..plugin_utils._run.check import _open_ports, _probe_plan, _voter_hosts_files
-from ..plugin_utils._run.mac import _local_logs, _mac_check, _mac_healers, _mac_plan, _new_leader
+from ..plugin_utils._run.mac import _agent_setup, _local_logs, _mac_check, _mac_plan, _new_leader
 from ..plugin_utils._run.plan import (
     _evaluation,
     _recovery,
@@ -131,8 +131,8 @@ class _Check:
         self._refuse_after_other_change()
         run_plan, lines = self._with_plan(_update_check.concluded(self._evaluate(self._common_inputs())))
         notes = run_plan["update"]["lines"] if "update" in run_plan and run_plan["act"] else []
-        healers = [f"disable  {edit.description}" for edit in _mac_healers.edits(self.state, run_plan)]
-        return run_plan, lines + _mac_lines(run_plan) + healers + notes
+        agents = [f"agent    {edit.description}" for edit in _agent_setup.edits(self.state, run_plan)]
+        return run_plan, lines + _mac_lines(run_plan) + agents + notes
 
     def _refuse_after_other_change(self) -> None:
         """Raise RunError if this run continues an update, and a node has lost its commit since."""

@@ -222,10 +222,11 @@ observation:
       C(mapped_port), C(resources), C(disk), C(gpus), C(locks), C(processes), C(rivals), C(disabled_watchdogs),
       C(service), C(protection), C(journal), C(start_mechanisms), C(next_start), C(orchestrator), C(offered), C(seeds),
       C(files), C(written), C(running), C(view), C(others), C(not_listening), C(health), C(health_error),
-      C(health_error_kind), C(status_error), C(port_owner), C(jobs), C(job_times), C(running_work), C(logs_work),
-      C(logged_trainings), C(is_cordoned), C(forced_leader), C(unexpected), C(candidates), C(coordinator_environment),
-      C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues), C(leader_models), C(leader_ports),
-      C(services), C(models), C(self_reports), C(halted), C(torch), C(clock_offset), C(errors).
+      C(health_error_kind), C(status_error), C(port_owner), C(exposed_ports), C(jobs), C(job_times), C(running_work),
+      C(logs_work), C(logged_trainings), C(is_cordoned), C(forced_leader), C(unexpected), C(candidates),
+      C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues),
+      C(leader_models), C(leader_ports), C(services), C(models), C(self_reports), C(halted), C(torch), C(clock_offset),
+      C(errors).
   returned: if it is valid
   type: dict
   sample: {"node_id": "hetzner-cpu1", "init": "systemd", "identity": {"effective": "hetzner-cpu1", "conflicts": []}}

@@ -43,6 +43,9 @@ SETTINGS = managed_files.SETTINGS
 SECRET_SETTINGS = managed_files.SECRET_SETTINGS
 # These variables in the managed settings replace parts of the command.
 FOLDER_VARIABLE, PYTHON_VARIABLE, SCRIPT_VARIABLE = "ORCHESTRATOR_FOLDER", "ORCHESTRATOR_PYTHON", "ORCHESTRATOR_SCRIPT"
+# This one is put in front of PYTHONPATH, whoever sets that. So its value ends with a colon.
+PREFIX_VARIABLE = "ORCHESTRATOR_PYTHONPATH_PREFIX"
+_PREFIX_LINE = f'export PYTHONPATH="${{{PREFIX_VARIABLE}:-}}${{PYTHONPATH:-}}"\n'
 _TOKEN_OPTION = "--auth-token"
 # These options are removed, because no later option can override them.
 _REMOVED_OPTIONS = ("--managed-by-master-loop",)
@@ -76,6 +79,13 @@ def is_managed(text: str) -> bool:
 
 def desired_script(existing: str, request: CommandRequest, state_folder: str) -> str:
     """Return the desired text of the script. An existing managed script is kept, and corrected if necessary."""
+    script = _saved_script(existing, request, state_folder)
+    beginning, found, call = script.rpartition("\nexec ")
+    needs_line = found and PREFIX_VARIABLE in (request.get("overridden") or ()) and PREFIX_VARIABLE not in script
+    return f"{beginning}\n{_PREFIX_LINE}exec {call}" if needs_line else script
+
+
+def _saved_script(existing: str, request: CommandRequest, state_folder: str) -> str:
     overridden = request.get("overridden") or ()
     if not is_managed(existing):
         if request.get("is_first_start"):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probe which other program listens on the orchestrator's port."""
+"""Probe which other program listens on the orchestrator's port, and which of RingRift's ports are exposed."""
 
 from __future__ import annotations
 
@@ -9,9 +9,12 @@ import contextlib
 import ipaddress
 import os
 import struct
+import typing as t
 
+from .._node import address as addresses
 from .._node import procfs, secrets
 from .._node.command import ORCHESTRATOR, kind_of_process
+from .._ringrift.launch import PORTS, SWIM_PORT
 from . import process as orchestrator
 from .observed_node import ObservedNode
 from .schema import PortOwner
@@ -19,7 +22,8 @@ from .schema import PortOwner
 # A socket on one of these local addresses (all addresses, or 127.0.0.1) keeps the orchestrator from listening. They are
 # written as in /proc/net/tcp and tcp6.
 _CONFLICTING = ("0" * 8, "0" * 32, "0100007F")
-_LISTENING = "0A"
+# The states of a socket that waits for anybody, in TCP and in UDP.
+_LISTENING = {"tcp": "0A", "udp": "07"}
 SHOWN_ARGUMENTS = 4
 
 
@@ -54,10 +58,31 @@ def _listening_sockets(node: ObservedNode) -> set[str]:
 
 def listeners(node: ObservedNode) -> list[tuple[str, str]]:
     """Return the local address and the name of each socket that listens on the orchestrator's port."""
-    sockets = []
-    for table in ("tcp", "tcp6"):
+    return [(address, name) for address, port, name in _sockets(node, "tcp") if port == node.port]
+
+
+def exposed_ports(node: ObservedNode) -> list[int]:
+    """Report RingRift's ports that are open at another address than those of loopback and Tailscale."""
+    ports: set[int] = set()
+    for protocol, known in (("tcp", {*PORTS, node.port}), ("udp", {SWIM_PORT})):
+        ports.update(
+            port for address, port, _name in _sockets(node, protocol) if port in known and _is_exposed(address)
+        )
+    return sorted(ports)
+
+
+def _is_exposed(hexadecimal: str) -> bool:
+    words = struct.iter_unpack(">I", bytes.fromhex(hexadecimal))
+    address = ipaddress.ip_address(b"".join(struct.pack("=I", word) for (word,) in words))
+    address = getattr(address, "ipv4_mapped", None) or address
+    return not (address.is_loopback or addresses.kind(str(address)) == addresses.TAILSCALE)
+
+
+def _sockets(node: ObservedNode, protocol: str) -> t.Iterator[tuple[str, int, str]]:
+    """Yield the local address, the port and the name of each listening socket."""
+    for table in (protocol, f"{protocol}6"):
         for line in (node.files.text(f"/proc/net/{table}", 4 * 1024 * 1024) or "").splitlines():
             fields = line.split()
-            if len(fields) > 9 and fields[1].endswith(f":{node.port:04X}") and fields[3] == _LISTENING:
-                sockets.append((fields[1].partition(":")[0], f"socket:[{fields[9]}]"))
-    return sockets
+            if len(fields) > 9 and fields[3] == _LISTENING[protocol]:
+                address, _colon, port = fields[1].partition(":")
+                yield address, int(port, 16), f"socket:[{fields[9]}]"

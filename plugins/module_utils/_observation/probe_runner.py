@@ -22,6 +22,7 @@ from . import (
     models,
     network,
     orchestrator_log,
+    port_owner,
     process,
     protection,
     services,
@@ -66,6 +67,7 @@ PROBES = (
 )
 LAST_PROBES = (
     Probe("token", process.token),
+    Probe("exposed_ports", port_owner.exposed_ports, part_of="firewall"),
     Probe("jobs", network.jobs, part_of="view"),
     Probe("service", startup_probes.service),
     Probe("processes", process.reported_processes),

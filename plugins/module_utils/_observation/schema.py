@@ -33,8 +33,8 @@ from .._starts.processes import PublicProcess
 # Everything that can fail during an observation. Most probes are named after the key that they fill.
 ProbeName = t.Literal[
     "addresses", "answers", "candidates", "closed_by", "coordinator_environment", "daemons", "disabled_watchdogs",
-    "disk", "files", "firewall", "gpus", "halted", "hosts_file", "identity", "imports", "jobs", "journal",
-    "killed_jobs", "locks", "maintenance", "mapped_port", "next_start", "offered", "orchestrator", "others",
+    "disk", "exposed_ports", "files", "firewall", "gpus", "halted", "hosts_file", "identity", "imports", "jobs",
+    "journal", "killed_jobs", "locks", "maintenance", "mapped_port", "next_start", "offered", "orchestrator", "others",
     "overlay", "pause", "port_owner", "processes", "protection", "resources", "rivals", "running", "seeds", "service",
     "services", "start_mechanisms", "starts", "token", "tools", "torch", "view", "written",
 ]  # fmt: skip
@@ -655,6 +655,8 @@ class Observation(t.TypedDict):
     # This is the reason why `/status` could not be read although `/health` could.
     status_error: str | None
     port_owner: PortOwner | None
+    # These ports of RingRift are open at another address than those of loopback and Tailscale.
+    exposed_ports: list[int]
     # For each kind of job (see `_service/job_processes.py`), this counts those that a restart of the orchestrator might
     # kill.
     jobs: dict[str, int | None]

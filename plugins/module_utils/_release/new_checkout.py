@@ -22,7 +22,8 @@ import typing as t
 from .._node import command, secrets
 from .._node.changes import Change, with_kinds
 from .._node.files import Files
-from .._ringrift.layout import SCRIPT, STATE_FOLDER
+from .._ringrift.launch import RAFT_VARIABLE
+from .._ringrift.layout import LOCAL_DOTENV, SCRIPT, STATE_FOLDER
 from . import installed, new_environment, pythons
 from .layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, UNFINISHED, ReleaseError
 from .new_programs import FailureCause, InstallationError, Programs, cause_of
@@ -120,6 +121,10 @@ def _install(installation: Installation, credential: str | None, lock: int) -> N
     (marker / "tmp").mkdir()
     programs = Programs(lock, {"TMPDIR": str(marker / "tmp"), "PIP_CACHE_DIR": str(marker / "cache")})
     _get_code(installation, credential, lock)
+    # Raft also stays off after a removal, and in a process that RingRift starts. The managed variables override this.
+    if not os.path.lexists(folder / LOCAL_DOTENV):
+        (marker / LOCAL_DOTENV).write_text(f"{RAFT_VARIABLE}=false\n", encoding="utf-8")
+        shutil.move(marker / LOCAL_DOTENV, folder / LOCAL_DOTENV)
     required = pythons.requirement(Files("/").text(str(folder / pythons.PROJECT_FILE)))
     base = pythons.choose(installation["pythons"], required)
     if base is None:

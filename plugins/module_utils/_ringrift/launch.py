@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import typing as t
+
 # A process gets these variables from the collection. RingRift does not read them.
 GENERATION_VARIABLE = "RINGRIFT_P2P_GENERATION"
 SETTINGS_VARIABLE = "RINGRIFT_P2P_SETTINGS"
@@ -51,7 +53,12 @@ TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
 # The installer for a Mac keeps the token here, and names this file in the agent.
 MAC_TOKEN_FILE = "~/Library/Application Support/RingRift/cluster_auth_token"
 # The TCP ports of Raft, SWIM, the orchestrator and RingRift's other servers.
-PORTS = (4321, 4322, 7947, 8765, 8766, 8770, 8771, 8772, 8790)
+RAFT_PORTS, SWIM_PORT = (4321, 4322), 7947
+PORTS = (*RAFT_PORTS, SWIM_PORT, 8765, 8766, 8770, 8771, 8772, 8790)
+# SWIM starts wherever this package can be imported, whatever its switch says.
+SWIM_PACKAGE = "swim"
+# These consensus modes use Raft.
+RAFT_MODES: tuple[t.Literal["raft", "hybrid"], ...] = ("raft", "hybrid")
 
 # The orchestrator looks for its seeds in these variables.
 SEED_LISTS = (

@@ -52,5 +52,7 @@ class NodePlan(_Classified, PeerLists, AdvertisedValues):
     before_failover: list[AdvertisedValues]
     # Whether Raft must be disabled on the node.
     without_raft: bool
+    # A set-up disables it to close its ports, unless the operator keeps it.
+    closes_raft: bool
     # The node is still configured to lead, although the hosts file prefers another leader.
     steps_down: bool

@@ -213,7 +213,7 @@ class DesiredNode:
         """Return the values that the running process depends on."""
         settings, plan = self.settings, self.plan
         # These switches may wait for the next start, unless the operator has set them as variables.
-        may_wait = set(HEALER_SWITCHES) - settings["environment"].keys()
+        may_wait = {*HEALER_SWITCHES, original_command.PREFIX_VARIABLE} - settings["environment"].keys()
         return {
             "start": [None, settings["port"], plan["advertise_host"], {"arguments": self.arguments()}],
             "environment": {

@@ -12,7 +12,10 @@ import typing as t
 
 from ...module_utils._node import address, firewall
 from ...module_utils._observation.schema import Observation
-from .._facts._facts import Observations
+from ...module_utils._ringrift.launch import PUBLIC_BIND_VARIABLE
+from ...module_utils._starts.environment_files import is_true
+from .._facts import _features, _work_switches
+from .._facts._facts import Observations, has_file
 from .._hosts_file._types import Cluster
 from ._types import AllowedSources, NodeSettings
 
@@ -25,6 +28,10 @@ class InactiveFirewall(t.NamedTuple):
 
 
 LOAD_COMMAND = f'sh -c "truncate -s 0 {firewall.TRIAL_FILE} && nft -f {firewall.RULES_FILE}"'
+USELESS = (
+    "orchestrator_firewall would close nothing, because this RingRift's own port only listens on Tailscale: remove "
+    "that setting; the set-up closes the ports of Raft and SWIM"
+)
 RULES_REMOVED = InactiveFirewall(
     "its rules were removed while the orchestrator was running, or their trial period expired before a run confirmed "
     f"that they block no member: {LOAD_COMMAND}",
@@ -55,11 +62,24 @@ def has_nft(observation: Observation) -> bool:
     return observation["firewall"] is not None
 
 
+def is_useless(settings: NodeSettings, observation: Observation) -> bool:
+    """Return whether the firewall would be new on a node, and only filter a port that listens on Tailscale alone."""
+    if not (settings["firewall"] and _features.of(observation).listens_on_tailscale_only):
+        return False
+    variables = {**_work_switches.effective_variables(observation), **settings["environment"]}
+    # In a container with managed files, the setting changes nothing.
+    has_effect = settings["service_manager"] == "systemd" or not observation["written"]["generation"]
+    is_new = has_effect and not has_file(observation, firewall.RULES_FILE)
+    return is_new and not is_true(variables.get(PUBLIC_BIND_VARIABLE))
+
+
 def why_inactive(settings: NodeSettings, observation: Observation, generation: str) -> InactiveFirewall | None:
     """Return why the firewall is not active, or None if it is active or off. `generation` is the desired one."""
     members = settings["allowed"]
     if not members:
         return None
+    if is_useless(settings, observation):
+        return InactiveFirewall(USELESS)
     if settings["service_manager"] != "systemd":
         return InactiveFirewall(
             "a container without systemd can't run its own firewall: close the ports at its provider"

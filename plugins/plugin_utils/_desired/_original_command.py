@@ -20,6 +20,7 @@ from ...module_utils._ringrift.launch import (
     PREFER_PUBLIC_VARIABLE,
     RAFT_VARIABLE,
     STATE_DIR_VARIABLE,
+    SWIM_VARIABLE,
     TOKEN_FILE,
     TOKEN_FILE_VARIABLE,
     TOKEN_VARIABLE,
@@ -28,7 +29,7 @@ from ...module_utils._ringrift.launch import (
 from ...module_utils._ringrift.layout import SCRIPT
 from .._base._node_plan import NodePlan
 from .._facts import _facts, _work_switches
-from . import _adoption, _original_startup, _saved_command
+from . import _adoption, _original_startup, _paths, _ports, _saved_command
 from ._types import NodeSettings, OriginalStartupSummary
 
 # It records a wrong public address for later runs that can't probe it, such as one with a limit.
@@ -78,11 +79,13 @@ def environment(node_id: str, settings: NodeSettings, plan: NodePlan, observatio
             if name in PERSISTENT_VARIABLES and value
         },
     }
+    keeps_swim = SWIM_VARIABLE in _ports.kept(settings, observation)
     optional = {
         PREFER_PUBLIC_VARIABLE: "1" if plan["prefer_public"] else None,
         WRONG_ADDRESS_VARIABLE: plan["wrong_address"],
         CONSENSUS_VARIABLE: settings["consensus"],
-        RAFT_VARIABLE: "false" if plan["without_raft"] else None,
+        RAFT_VARIABLE: _ports.raft_switch(settings, plan, observation),
+        original_command.PREFIX_VARIABLE: None if keeps_swim else f"{_paths.WITHOUT_SWIM}:",
         **dict.fromkeys(HEALER_SWITCHES, "0" if plan["coordinator"] and not settings["remote_healers"] else None),
         **_work_switches.desired(settings["autostart"], observation),
         original_command.PYTHON_VARIABLE: settings["python"] if "python" in settings["asked"] else None,

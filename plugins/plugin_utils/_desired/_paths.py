@@ -12,6 +12,7 @@ NODE_CONF = "/etc/ringrift/node.conf"
 START = "/etc/ringrift/start"
 KEEPER = "/etc/ringrift/keeper"
 LOCK_GUARD = "/etc/ringrift/lock_guard.pyz"
+WITHOUT_SWIM = "/etc/ringrift/without_swim.zip"
 UNDO = "/etc/ringrift/undo.pyz"
 TOKEN, FORMER_TOKEN = secrets.TOKEN_FILES
 SECRETS = secrets.VARIABLES_FILE
@@ -29,6 +30,7 @@ QUARANTINE = "/var/lib/ringrift-p2p/quarantine"
 # Files that only some settings need. They are removed when the settings no longer need them.
 OPTIONAL = (
     KEEPER,
+    WITHOUT_SWIM,
     NEEDRESTART_EXCEPTION,
     SUPERVISORD,
     *SUPERVISOR_PROGRAMS,

@@ -5,7 +5,7 @@
 
 from ...module_utils._observation.schema import STARTUP_PROBES, Observation
 from .._hosts_file import _host_entry
-from . import _adoption
+from . import _adoption, _firewall
 from ._types import NodeSettings
 
 
@@ -19,6 +19,8 @@ def common(settings: NodeSettings, observation: Observation, has_secrets: bool) 
         reasons.append(f"it is unknown how its orchestrator runs, because a probe failed ({failed_probes}); run again")
     if reason := _adoption.refusal(settings, observation, has_secrets):
         reasons.append(reason)
+    if _firewall.is_useless(settings, observation):
+        reasons.append(_firewall.USELESS)
     update = settings["update_to"]
     if update and update["refusal"]:
         reasons.append(f"its code can't be updated: {update['refusal']}")

@@ -19,7 +19,7 @@ from ...module_utils._ringrift.launch import SEED_LISTS
 from ...module_utils._starts.environment_files import format_value
 from .._base._node_plan import NodePlan
 from .._facts._facts import has_file
-from . import _drop_in, _node_code, _paths
+from . import _drop_in, _node_code, _paths, _ports
 from ._role_options import ROLES
 from ._types import AllowedSources, NodeSettings
 
@@ -160,6 +160,9 @@ def files(layout: Layout, observation: Observation) -> list[FileEntry]:
         lock_guard().copy(),
         undo(),
     ]
+    if original_command.PREFIX_VARIABLE in layout.environment:
+        content = base64.b64encode(_ports.without_swim()).decode("ascii")
+        node_files.append({"path": _paths.WITHOUT_SWIM, "content_base64": content, "mode": "0644", "owner": "root"})
     if layout.has_keeper:
         node_files.append(keeper().copy())
     if layout.systemd:

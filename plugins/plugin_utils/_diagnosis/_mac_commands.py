@@ -32,6 +32,14 @@ def set_leader(name: str, leader: str) -> PlaybookCommand:
     return restart(name).with_variables(p2p_leader=leader)
 
 
+def describe_waiting(name: str, leader: str) -> str:
+    """Return why a Mac's agent starts no orchestrator, with the two commands that end the wait."""
+    return (
+        f"{name} waits, because {leader} has taken over. To lead again, run `{set_leader(name, name)}`. "
+        f"To keep {leader}, run `{restart(name)}`."
+    )
+
+
 def update(name: str) -> PlaybookCommand:
     """Return the command that gives the Mac the nodes' commit."""
     return _catalogue.UPDATE.limited_to(name)

@@ -67,6 +67,7 @@ RULES: tuple[Rule, ...] = (
     _machine.check_processes,
     _machine.check_firewall,
     _machine.check_open_ports,
+    _machine.check_public_ports,
     _gpus.find,
     _tailscale.find,
     _tailscale.check_peers,

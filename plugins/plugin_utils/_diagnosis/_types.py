@@ -78,6 +78,8 @@ class DiagnosisContext(t.NamedTuple):
     autostart: t.Mapping[str, bool | None] = {}
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
+    # The ports that a set-up would close on each node.
+    closable_ports: t.Mapping[str, set[int]] = {}
     # {node: the public address at which the controller could send it commands without a token}
     open_ports: t.Mapping[str, str] = {}
 

@@ -11,11 +11,16 @@ from ...module_utils._ringrift.launch import WORK_SWITCHES, is_switched_on
 from ...module_utils._ringrift.layout import LOCAL_DOTENV
 
 
-def of(observation: Observation) -> dict[str, str]:
-    """Return the switches that are set for the running orchestrator. It loads one file of variables itself."""
+def effective_variables(observation: Observation) -> dict[str, str]:
+    """Return the variables that are set for the running orchestrator. It loads one file of variables itself."""
     dotenv = f"{observation['orchestrator']['folder']}/{LOCAL_DOTENV}"
     loaded = next((item["environment"] for item in observation["start_mechanisms"] if item["location"] == dotenv), {})
-    variables = {**loaded, **observation["running"]["environment"]}
+    return {**loaded, **observation["running"]["environment"]}
+
+
+def of(observation: Observation) -> dict[str, str]:
+    """Return the switches that are set for the running orchestrator."""
+    variables = effective_variables(observation)
     return {name: variables[name] for name in WORK_SWITCHES if variables.get(name)}
 
 

@@ -6,18 +6,14 @@
 import typing as t
 
 from ...module_utils._release import checksums
-from ...module_utils._ringrift.launch import (
-    ADVERTISE_HOST_VARIABLE,
-    MEMBERSHIP_VARIABLE,
-    SWIM_VARIABLE,
-    UPDATE_VARIABLE,
-)
+from ...module_utils._ringrift.launch import ADVERTISE_HOST_VARIABLE, SWIM_VARIABLE, UPDATE_VARIABLE
 from .._base._command import Command
 from ._entry import (
     DIAGNOSE,
     FETCH_HOSTS_FILE,
     PREVIEW,
     RESTART_NODE,
+    SETUP,
     STABILIZE,
     STABILIZE_NODE,
     UPDATE,
@@ -218,9 +214,8 @@ CAUSES: dict[Cause, Entry] = {
     "ENGINE_UNSAFE.swim_over_tcp": Entry(
         "high",
         "SWIM runs over TCP, and so never forms a cluster",
-        # With -e, these variables would replace the operator's own, and only last until the next run.
-        f"Set its transport to UDP, or add {SWIM_VARIABLE}=false and {MEMBERSHIP_VARIABLE}=http to "
-        "`orchestrator_environment` in your group_vars.",
+        f"The set-up switches SWIM off, unless {SWIM_VARIABLE} is true. To keep SWIM, also set its transport to UDP.",
+        first=SETUP,
     ),
     "ENGINE_UNSAFE.watchdog_kills": Entry(
         "high",

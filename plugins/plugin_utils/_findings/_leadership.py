@@ -16,7 +16,7 @@ Cause = t.Literal[
     "LEADER_DISAGREEMENT.several", "LEADER_DISAGREEMENT.none", "LEADER_DISAGREEMENT.not_named", "LEADER_UNMANAGED.mac",
     "LEADER_UNMANAGED.other", "RAFT_ELECTS", "LEADER_ASTRAY", "LEADER_FORCED.flag", "LEADER_FORCED.by_requests",
     "LEADER_FORCED.by_itself", "COORDINATOR_ENV.wrong_node", "COORDINATOR_ENV.missing", "COORDINATOR_ENV.mac",
-    "LEADER_UNKNOWN", "LEADER_WITHOUT_STANDBY", "LEADER_NOT_VOTER.unlisted", "LEADER_NOT_VOTER.unfit",
+    "LEADER_UNKNOWN", "LEADER_WITHOUT_STANDBY", "LEADER_NOT_VOTER.unlisted", "LEADER_NOT_VOTER.unfit", "MAC_WAITING",
 ]  # fmt: skip
 
 _QUORUM_LOST = Entry(
@@ -151,6 +151,14 @@ CAUSES: dict[Cause, Entry] = {
         headline="<machine> leads although <leader> should, and only a run on <machine> can change it.",
         fails_run=True,
     ),
+    "MAC_WAITING": Entry(
+        "high",
+        "The Mac has returned after a failover, and waits so that it does not become a second leader",
+        "To hand leadership to <machine>, run `<failover>`. To keep <leader> instead, run this on <machine>:",
+        "Only a check on the Mac itself sees that it waits.",
+        first=RESTART_NODE,
+        headline="<machine> waits, because <leader> has taken over.",
+    ),
     "LEADER_UNMANAGED.other": Entry(
         "critical",
         "An unmanaged machine acts as a second leader",
@@ -165,8 +173,8 @@ CAUSES: dict[Cause, Entry] = {
         "Raft elects a second leader",
         f"`stabilize` sets {RAFT_VARIABLE}=false on enough voters to deny Raft a quorum, one at a time. The "
         "other voters need no restart.",
-        f"Remove {RAFT_VARIABLE} from `orchestrator_environment`. Raft's leader comes and goes, so it is also "
-        "reported while the nodes agree on one leader.",
+        f"Remove {RAFT_VARIABLE} from `orchestrator_environment`, and unset `orchestrator_consensus`. Raft's leader "
+        "comes and goes, so it is also reported while the nodes agree on one leader.",
         repair="configure",
         first=STABILIZE,
     ),

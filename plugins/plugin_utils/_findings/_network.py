@@ -6,7 +6,7 @@
 import typing as t
 
 from .._base._command import Command
-from ._entry import DIAGNOSE, PREVIEW, STABILIZE, STABILIZE_NODE, Entry, node_command
+from ._entry import DIAGNOSE, PREVIEW, SETUP, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
     "NOT_CONNECTED", "NOT_HEARD", "NOT_LISTED", "NODE_ID_MISMATCH.wrong_id", "NODE_ID_MISMATCH.other_member",
@@ -16,7 +16,7 @@ Cause = t.Literal[
     "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
     "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "SEED_RETIRED.listed", "SEED_RETIRED.dialled",
     "SEED_RETIRED.private",
-    "PORT_OPEN", "SEED_FOREIGN", "PORT_CLOSED.tailscale",
+    "PORT_OPEN", "SEED_FOREIGN", "PORT_CLOSED.tailscale", "PORT_PUBLIC.closable", "PORT_PUBLIC.stays",
 ]  # fmt: skip
 
 _NO_SEED = Entry(
@@ -207,6 +207,18 @@ CAUSES: dict[Cause, Entry] = {
         "`stabilize`. It restarts the nodes, which then admit only the members and your Tailscale network.",
         "If the provider admits only the controller and the members to these ports, mute this finding.",
         first=PREVIEW,
+    ),
+    "PORT_PUBLIC.closable": Entry(
+        "medium",
+        "SWIM or Raft listens on all addresses, and SWIM has no password",
+        "The set-up closes these ports. It restarts the nodes, voters one at a time, and waits for trainings.",
+        first=SETUP,
+    ),
+    "PORT_PUBLIC.stays": Entry(
+        "medium",
+        "A port of RingRift listens outside Tailscale, and the set-up leaves it open",
+        "Remove the cause in the evidence. Or close the port at the provider, and mute this finding.",
+        first=node_command("ss -ltunp", "reads"),
     ),
     "FIREWALL_MISSING": Entry(
         "medium",

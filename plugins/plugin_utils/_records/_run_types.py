@@ -458,6 +458,8 @@ class OptionalPart(t.TypedDict, total=False):
     unprotectable: dict[str, list[str]]
     # In a set-up: the operator keeps the remote healers, and the nodes whose new files switch them off.
     keeps_healers: bool
+    # The switches of Raft and SWIM, if these stay on.
+    kept_engines: list[str]
     without_healers: list[str]
     # The nodes that a rollback would make a second leader, each with the edit that prevents that.
     second_leaders: dict[str, str]

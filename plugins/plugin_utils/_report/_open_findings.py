@@ -15,6 +15,7 @@ from ._verdict import STANDING_RISKS
 # Repairs that need no node to be configured or restarted.
 _REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader", "models")
 _SPLIT: tuple[Code, ...] = ("LEADER_DISAGREEMENT", "LEADER_FORCED", "LEADER_UNMANAGED")
+_RETURNED_MAC: tuple[Cause, ...] = ("LEADER_UNMANAGED.mac", "MAC_WAITING")
 
 
 class OpenFindings:
@@ -24,7 +25,7 @@ class OpenFindings:
         """Sort the findings of the run's last check."""
         groups, nodes = grouped(report["after"]), report["after"]["nodes"]
         # A mute silences the alert, but no repair can end this split.
-        self.second_mac = next((group for group in groups if group["cause_name"] == "LEADER_UNMANAGED.mac"), None)
+        self.second_mac = next((group for group in groups if group["cause_name"] in _RETURNED_MAC), None)
         self.leaders = [name for name, node in nodes.items() if node.get("acts_as_leader")]
         self.is_split = len(self.leaders) > 1 or any(group["code"] in _SPLIT for group in groups)
         groups = [group for group in groups if not group["muted"] and _needs_step(group)]

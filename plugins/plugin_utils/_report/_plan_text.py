@@ -8,13 +8,15 @@ import typing as t
 
 from ansible.module_utils.secrets import mask_secrets
 
+from ...module_utils._ringrift.launch import SWIM_PORT
 from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
+from .._desired import _paths, _ports
 from .._diagnosis.node import _config_drift
 from .._facts import _features
 from .._facts._facts import Observations, has_code
-from .._records._run_types import RunPlan, RunSetup, canaries, skipped_at_once
+from .._records._run_types import NodeWork, RunPlan, RunSetup, canaries, skipped_at_once
 from .._records._types import PlannedWave, SavedPlan
 from .._topology import _raft
 from . import _console, _job_text, _plan_file, _request
@@ -153,11 +155,23 @@ def switched_off(run_plan: RunPlan, observations: Observations) -> list[str]:
             is_expected = _features.of(observations[name]).checklist_expects_raft
             note = "; RingRift's checklist expects it to be on, but work flows without it" if is_expected else ""
             texts.append((name, f"Raft, which elects a second leader{note}"))
+        elif "planned" in work and work["planned"]["closes_raft"] and _raft.runs_raft(observations[name]):
+            texts.append((name, "Raft, which listens on all addresses"))
+        if (
+            _hides_swim(work)
+            and SWIM_PORT in _ports.in_use(observations[name])
+            and not _ports.hides_swim(observations[name])
+        ):
+            texts.append((name, "SWIM, whose port has no password"))
         watchdogs = observations[name]["rivals"] if work["rivals"] == "disable" else ()
         active = (item for item in watchdogs if item["active"] and item["location"] not in work["leave"])
         texts += [(name, f"the watchdog {item['kind']} {item['name']}") for item in active]
     groups = _console.group_by_text(texts)
     return [f"disable  {_text.compact_names(names)}: {_text.one_line(text)}" for names, text in groups]
+
+
+def _hides_swim(work: NodeWork) -> bool:
+    return any(entry["path"] == _paths.WITHOUT_SWIM for entry in work.get("files", ()))
 
 
 def held_nodes(run_plan: RunPlan) -> list[str]:

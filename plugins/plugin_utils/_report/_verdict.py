@@ -27,7 +27,7 @@ from .record import _last_day, _record
 MAX_NAMES = 3
 # A cluster with one of these is not healthy. But they explain no missing node and block no repair, so they never
 # displace the step for one.
-STANDING_RISKS: tuple[Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN")
+STANDING_RISKS: tuple[Code, ...] = ("LEADER_NOT_VOTER", "PORT_OPEN", "PORT_PUBLIC")
 
 
 def of_report(report: Report) -> Verdict:

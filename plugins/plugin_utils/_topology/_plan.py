@@ -391,6 +391,7 @@ class _Planner:
             "before_overlay": self._before_tailscale(host, entry, coordinators, kept_wrong),
             "before_failover": self._before_failover(host, entry, kept_wrong),
             "without_raft": False,
+            "closes_raft": False,
             "steps_down": False,
         }
 

@@ -93,8 +93,8 @@ argument_specs:
         description:
           - How the nodes of RingRift's software choose their leader (E(RINGRIFT_CONSENSUS_MODE)). Use the same value
             for all nodes. By default, the run doesn't change it.
-          - If PySyncObj is installed, Raft elects a leader in every mode, so a run disables Raft on enough voters to
-            prevent a second leader.
+          - If PySyncObj is installed, Raft elects a leader in every mode, so runs disable Raft. With V(hybrid) or V(raft),
+            it stays on.
         type: str
         choices: [bully, hybrid, raft]
       orchestrator_reset_leader:
@@ -141,7 +141,8 @@ argument_specs:
       orchestrator_firewall:
         description:
           - Whether only the cluster's members and your Tailscale network may reach the HTTP port.
-            It needs systemd and nftables, and the run restarts the orchestrator for it.
+            It needs systemd and nftables, and the run restarts the orchestrator for it. A run refuses to switch it on
+            where RingRift only listens on Tailscale.
           - Each member needs a public IP address or Tailscale outside userspace mode, or must be covered by
             O(orchestrator_firewall_sources). Otherwise, the run reports C(FIREWALL_MISSING). Other ports are not affected.
           - New rules expire after half an hour if the run can't confirm that the running nodes are connected.

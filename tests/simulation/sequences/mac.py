@@ -18,7 +18,6 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import (
     _local_mac,
     _local_processes,
     _mac_code,
-    _mac_needs,
     _mac_restart,
 )
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
@@ -118,7 +117,7 @@ class Mac:
             *((_mac_code, name, self._move) for name in ("fast_forward", "move_back")),
             (_mac_code, "_is_unlisted", lambda _folder, _commit: False),
             (_mac_code, "missing_packages", lambda *_arguments: self.missing_packages),
-            (_mac_needs, "_is_on_tailscale", lambda host: bool(host["tailscale_address"])),
+            (_local_mac, "is_on_tailscale", lambda host: bool(host["tailscale_address"])),
             (_mac_code, "check_imports", lambda _agent: None),
             (_mac_restart, "run_detached", _mac_restart.run),
         ]

@@ -94,9 +94,11 @@ def test_the_macs_agent_has_the_healers_off_until_the_removal():
     with simulation.at_work() as operator:
         mac = Mac(operator.cluster)
         original = plistlib.loads(mac.plist.read_bytes())
-        for line in (f"{SETUP} --check", f"{SETUP} -e orchestrator_remote_healers=true", f"{SETUP} -l {WORKER}"):
+        for line in (f"{SETUP} --check", f"{SETUP} -l {WORKER}"):
             operator.type(line)
             assert plistlib.loads(mac.plist.read_bytes()) == original
+        operator.type(f"{SETUP} -e orchestrator_remote_healers=true")
+        assert not any(healers_off(plistlib.loads(mac.plist.read_bytes())["EnvironmentVariables"]))
         operator.type(SETUP)
         assert all(healers_off(plistlib.loads(mac.plist.read_bytes())["EnvironmentVariables"]))
         operator.type(f"{PLAY}uninstall.yml")

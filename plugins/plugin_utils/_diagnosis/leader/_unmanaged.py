@@ -26,7 +26,21 @@ def failover_command(node: str | None) -> Command:
 
 def find(view: ClusterView) -> list[Finding]:
     """Report a preferred leader that does not lead and that the run cannot start, or an unmanaged second leader."""
-    return _second_leaders(view.plan["leader"], view) if view.plan["leader"] else _missing_leader(view)
+    waiting = _waiting_macs(view)
+    if view.plan["leader"]:
+        return waiting + _second_leaders(view.plan["leader"], view)
+    return waiting or _missing_leader(view)
+
+
+def _waiting_macs(view: ClusterView) -> list[Finding]:
+    """Return a finding if this machine's agent holds its orchestrator back, because another node has taken over."""
+    findings, leader = [], view.state["leader"]
+    for name, log in view.context.local_logs.items():
+        if log.is_waiting and leader and leader != name:
+            names = {"machine": name, "leader": leader, "failover": _mac_commands.set_leader(name, name)}
+            evidence = [f"its agent starts no orchestrator while the voters follow {leader}"]
+            findings.append(_findings.make("MAC_WAITING", name, evidence, names, first=_mac_commands.restart(name)))
+    return findings
 
 
 def _missing_leader(view: ClusterView) -> list[Finding]:

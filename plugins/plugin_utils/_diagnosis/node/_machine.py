@@ -6,6 +6,8 @@
 import typing as t
 
 from ....module_utils._observation.schema import FolderSize
+from ....module_utils._ringrift.launch import RAFT_PORTS, RAFT_VARIABLE, SWIM_PORT, SWIM_VARIABLE
+from ..._facts import _features
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -106,6 +108,32 @@ def check_firewall(node: NodeView) -> t.Iterator[Finding]:
     if missing and (node.host["public_address"] or node.observation["init"] == "systemd"):
         command = _catalogue.node_command(missing.command, "changes") if missing.command else None
         yield _findings.make("FIREWALL_MISSING", node.name, [missing.reason], first=command)
+
+
+@for_each_node
+def check_public_ports(node: NodeView) -> t.Iterator[Finding]:
+    """Report RingRift's ports that listen outside Tailscale. The earlier RingRift needs its own port there."""
+    ports, closable = set(node.observation["exposed_ports"]), node.view.context.closable_ports.get(node.name, set())
+    if not _features.of(node.observation).listens_on_tailscale_only:
+        ports &= {SWIM_PORT, *RAFT_PORTS}
+    if ports & closable:
+        evidence = [f"{_engine(port)} listens on port {port}" for port in sorted(ports & closable)]
+        yield _findings.make("PORT_PUBLIC.closable", node.name, evidence)
+    if ports - closable:
+        evidence = [f"port {port}: {_why_open(port)}" for port in sorted(ports - closable)]
+        yield _findings.make("PORT_PUBLIC.stays", node.name, evidence)
+
+
+def _engine(port: int) -> str:
+    return "SWIM" if port == SWIM_PORT else "Raft"
+
+
+def _why_open(port: int) -> str:
+    if port == SWIM_PORT:
+        return f"SWIM, which has no password, stays on with {SWIM_VARIABLE}=true, or if Python ignores PYTHONPATH"
+    if port in RAFT_PORTS:
+        return f"Raft stays on with {RAFT_VARIABLE}=true or orchestrator_consensus, and while no leader is planned"
+    return "another program of RingRift listens there, or the orchestrator has a public --host"
 
 
 def check_open_ports(view: ClusterView) -> t.Iterator[Finding]:

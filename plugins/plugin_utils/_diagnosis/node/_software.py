@@ -8,6 +8,7 @@ import typing as t
 from ....module_utils._observation.schema import Modes
 from ....module_utils._starts.environment_files import is_true
 from ..._base._command import Command
+from ..._desired import _ports
 from ..._facts._facts import responds
 from ..._findings import _findings
 from ..._findings._findings import Finding
@@ -57,7 +58,8 @@ def check_engines(node: NodeView) -> t.Iterator[Finding]:
         upgrade = _commands.install_package(node.observation, "pysyncobj>=0.3.16")
         evidence = f"PySyncObj {version} with Raft on; 0.3.16 is the first safe version"
         yield _findings.make("ENGINE_UNSAFE.old_raft", node.name, [evidence], first=upgrade)
-    if installed["swim_transport"] == "tcp" and is_engine_enabled("swim", "membership", modes, protocols):
+    has_swim = is_engine_enabled("swim", "membership", modes, protocols) and not _ports.hides_swim(node.observation)
+    if has_swim and installed["swim_transport"] == "tcp":
         yield _findings.make("ENGINE_UNSAFE.swim_over_tcp", node.name, ["SWIM is enabled, and its transport is TCP"])
     if service["watchdog"] and service["notify"] is False:
         evidence = f"{service['unit_path'] or service['name']} has WatchdogSec, but its process never notifies"

@@ -9,10 +9,8 @@ import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
 from ....module_utils._cluster import api, http, parallel
-from ....module_utils._node.address import is_ip_address, is_public, join_host_port, split_host_port
+from ....module_utils._node.address import split_host_port
 from ....module_utils._observation.schema import Observation
-from ....module_utils._ringrift.launch import PORTS
-from ..._base import _text
 from ..._facts._facts import Observations
 from ..._hosts_file._types import Cluster
 from ..._topology import _reachability
@@ -60,27 +58,6 @@ def find(cluster: Cluster, observations: Observations, dropping: t.Container[str
         lambda name: _is_open(name, candidates[name], observations), list(candidates), MAX_THREADS
     )
     return {name: candidates[name] for name, is_open in zip(candidates, results) if is_open}
-
-
-def notes(cluster: Cluster, observations: Observations) -> list[str]:
-    """Name RingRift's ports that accept connections at the public addresses of the nodes that a run has installed."""
-    targets = []
-    for name, observation in observations.items():
-        if name in cluster["hosts"] and observation["orchestrator"]["base_python"]:
-            host, own = cluster["hosts"][name], [text.partition("/")[0] for text in observation["addresses"]]
-            # With Tailscale addresses in the hosts file, only the node knows its public ones.
-            public = filter(is_public, filter(is_ip_address, own))
-            for address in dict.fromkeys(filter(None, [host["public_address"], *public])):
-                targets += [(name, join_host_port(address, port), port) for port in sorted({*PORTS, host["port"]})]
-    results = parallel.map_in_threads(lambda target: http.try_connect(target[1], TIMEOUT_SECONDS), targets, MAX_THREADS)
-    ports: dict[int, set[str]] = {}
-    for (name, _address, port), result in zip(targets, results):
-        if result.opened:
-            ports.setdefault(port, set()).add(name)
-    return [
-        f"Port {port} answers on the public address of {_text.compact_names(names)}. Close it with a firewall."
-        for port, names in sorted(ports.items())
-    ]
 
 
 def _is_open(name: str, address: str, observations: Observations) -> bool:

@@ -8,7 +8,7 @@ import typing as t
 from ....module_utils._cluster.view import View
 from ..._base import _providers
 from ..._base._task_results import ObserveResult
-from ..._diagnosis import _cluster_state
+from ..._diagnosis import _cluster_state, _mac_commands
 from ..._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
 from ..._diagnosis.node import _gpus, _vitals
 from ..._facts import _failure_detector, _status
@@ -77,11 +77,20 @@ def _with_recent_heartbeats(view: View, unresponsive: t.Container[str]) -> View:
 
 
 def lines(
-    cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, ObserveResult], now: float, earlier: object = None
+    cluster: Cluster,
+    setup: RunSetup,
+    observed: t.Mapping[str, ObserveResult],
+    now: float,
+    earlier: object = None,
+    waiting: t.Iterable[str] = (),
 ) -> list[str]:
-    """Return the table, the last day and the verdict. `earlier` is the content of the newest `report.json`."""
+    """Return the table, the last day and the verdict.
+
+    `earlier` is the content of the newest `report.json`. `waiting` has the Mac whose agent runs the start check.
+    """
     state = snapshot(cluster, setup, observed)
-    problems = _headline.cluster_lines(state)
+    problems, leader = _headline.cluster_lines(state), state["leader"]
+    problems += [_mac_commands.describe_waiting(name, leader) for name in waiting if leader and leader != name]
     verdict = [*problems, f"`{_catalogue.DIAGNOSE}` finds the causes."] if problems else [ALL_CONNECTED]
     history = _history.parse(earlier)
     managed = {name for name in state["nodes"] if _providers.is_managed(cluster["hosts"][name])}

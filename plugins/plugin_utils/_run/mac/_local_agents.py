@@ -27,6 +27,7 @@ from ....module_utils._ringrift.layout import LOCAL_DOTENV
 from ....module_utils._starts import invocation, tokens
 from ....module_utils._starts.environment_files import as_environment, is_true, parse_dotenv
 from ..._base import _launchd, _regular_file
+from . import _agent_prefix
 
 FOLDER, ORCHESTRATORS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
 # This agent starts an orchestrator of its own when none responds.
@@ -105,12 +106,18 @@ def self_updates(agent: Agent) -> list[str]:
     return found
 
 
-def work_switches(agent: Agent) -> dict[str, str]:
-    """Return the work switches that the agent's orchestrator starts with. It loads one file of variables itself."""
+def effective_variables(agent: Agent) -> dict[str, str]:
+    """Return the variables that the agent's orchestrator starts with. It loads one file of variables itself."""
     variables = agent.environment
     with contextlib.suppress(OSError):
         dotenv = _regular_file.read(os.path.join(agent.service_folder, LOCAL_DOTENV)).decode(errors="replace")
         variables = {**as_environment(parse_dotenv(dotenv)), **variables}
+    return variables
+
+
+def work_switches(agent: Agent) -> dict[str, str]:
+    """Return the work switches that the agent's orchestrator starts with."""
+    variables = effective_variables(agent)
     return {name: variables[name] for name in WORK_SWITCHES if variables.get(name)}
 
 
@@ -163,7 +170,7 @@ def validate(agent: Agent) -> None:
 
 
 def _parse(path: str, content: bytes) -> Agent:
-    plist = load_plist(content)
+    plist = _agent_prefix.removed(load_plist(content))
     arguments, folder = plist.get("ProgramArguments") or [plist["Program"]], plist.get("WorkingDirectory", "/")
     words = [argument.strip() for argument in arguments]
     if any(map(command.is_shell, words)):

@@ -17,7 +17,7 @@ from ....module_utils._release.layout import ReleaseError
 from ....module_utils._ringrift.layout import USUAL_LOGS
 from ....module_utils._starts import invocation
 from ..._diagnosis._leader_log import UNKNOWN_NODE, LocalLog
-from . import _local_agents
+from . import _agent_prefix, _local_agents
 
 # A file that was last written this many seconds before another one belongs to an earlier process.
 STALE_SECONDS = 600.0
@@ -36,9 +36,11 @@ def read(home: str) -> dict[str, LocalLog]:
     logs, watchdogs = {}, _local_agents.read(home, _local_agents.WATCHDOG)[0]
     for node, node_paths in paths.items():
         own = [agent for agent in agents if agent.node == node]
-        is_running = _is_running(node)
+        lines = _command_lines()
+        is_running = _is_running(node, lines)
         logs[node] = _read_in_time(list(dict.fromkeys(node_paths)))._replace(
             is_running=is_running,
+            is_waiting=not is_running and node in map(_agent_prefix.checked_node, lines),
             next_version=None if is_running else _next_version(own[0].service_folder),
             environments=[agent.environment for agent in own],
             switches={name: value for agent in own for name, value in _local_agents.work_switches(agent).items()},
@@ -54,17 +56,20 @@ def _next_version(folder: str) -> str | None:
         return None
 
 
-def _is_running(node: str) -> bool | None:
-    """Return whether the node's orchestrator runs on this machine, or None if that is unknown."""
+def _command_lines() -> list[str]:
     try:
-        listing = command.run(["ps", "-A", "-ww", "-o", "args="], READ_TIMEOUT)
+        return command.run(["ps", "-A", "-ww", "-o", "args="], READ_TIMEOUT).output.splitlines()
     except OSError:
-        return None
-    for line in listing.output.splitlines():
+        return []
+
+
+def _is_running(node: str, lines: t.Sequence[str]) -> bool | None:
+    """Return whether the node's orchestrator runs on this machine, or None if that is unknown."""
+    for line in lines:
         if command.is_listed_orchestrator(line) and invocation.parse_options(line.split())["node_id"] in (None, node):
             return True
     # Only a Mac runs launchd agents. Elsewhere, they may have been copied with a home directory.
-    return False if listing.output and sys.platform == "darwin" else None
+    return False if lines and sys.platform == "darwin" else None
 
 
 def _read_in_time(paths: t.Sequence[str]) -> LocalLog:

@@ -88,7 +88,8 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
         raise
     require_own_address(host)
     status, processes = agent.service.status(), _local_processes.listing()
-    own = _local_processes.family(status and status.pid, processes)
+    agents_pid = status and status.pid
+    own = [] if _local_processes.is_waiting(agents_pid, processes) else _local_processes.family(agents_pid, processes)
     strays = [
         process.pid
         for process in processes
@@ -166,6 +167,12 @@ def require_own_address(host: Host) -> None:
         raise Elsewhere(
             f"it has no address of that entry ({names}). If it is that Mac, start Tailscale or correct the entry"
         )
+
+
+def is_on_tailscale(host: Host) -> bool:
+    """Return whether this machine has the Tailscale address of the entry."""
+    addresses = _resolver.addresses_of(host["tailscale_address"]) if host["tailscale_address"] else []
+    return any(http.is_own(join_host_port(address, host["port"])) for address in addresses)
 
 
 def _names_of(host: Host) -> list[str]:

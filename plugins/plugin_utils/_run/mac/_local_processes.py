@@ -10,6 +10,7 @@ import typing as t
 from ....module_utils._node import command
 from ....module_utils._service import job_processes
 from ....module_utils._service.busy import HarmedWork, JobKind
+from . import _agent_prefix
 
 TIMEOUT = 20.0
 _LINE = re.compile(r"^\s*(\d+)\s+(\d+)\s+(?:(\d+)-)?(?:(\d+):)?(\d+):(\d+)\s+(.*)$", re.MULTILINE)
@@ -45,9 +46,14 @@ def family(pid: int | None, processes: t.Sequence[Process]) -> list[Process]:
     return members
 
 
+def is_waiting(pid: int | None, processes: t.Sequence[Process]) -> bool:
+    """Return whether an agent's process still runs the start check, and not yet its own program. Pure."""
+    return any(_agent_prefix.checked_node(process.line) for process in family(pid, processes))
+
+
 def jobs(pids: t.Collection[int], processes: t.Sequence[Process]) -> list[HarmedWork]:
     """Return the jobs that a restart of these processes kills: their own, and the children of PID 1. Pure."""
-    own = [member for pid in pids for member in family(pid, processes)]
+    own = [member for pid in pids if not is_waiting(pid, processes) for member in family(pid, processes)]
     orphans = [process for process in processes if process.parent == 1 and process not in own]
     found: list[HarmedWork] = []
     covered = set(pids)

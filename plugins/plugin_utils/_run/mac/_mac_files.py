@@ -79,6 +79,7 @@ def apply(edit: Edit, run_id: str) -> None:
     """Replace the file. Its backup has the content from before the run's first edit."""
     if os.path.exists(edit.path) and not os.path.exists(_backup(edit, run_id)):
         shutil.copy2(edit.path, _backup(edit, run_id))
+    os.makedirs(os.path.dirname(edit.path), exist_ok=True)
     _write(edit.path, edit.content, edit.modified)
 
 

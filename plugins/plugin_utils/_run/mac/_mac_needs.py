@@ -5,10 +5,8 @@
 
 import typing as t
 
-from ....module_utils._cluster import api, http
-from ....module_utils._node.address import join_host_port
+from ....module_utils._cluster import api
 from ....module_utils._ringrift.launch import TOKEN_FILE_VARIABLE
-from ..._base import _resolver
 from ..._base._host import Host
 from ..._records._run_types import RunPlan
 from ..plan import _update_check
@@ -40,12 +38,7 @@ def _for_upgrade(agent: Agent, host: Host) -> t.Iterator[str]:
         yield f"its agent has no token, and the new code requires one. {advice}, and restart it"
     elif api.rejects(_local_mac.address_of(agent, host["port"]), _local_mac.REQUEST_TIMEOUT) is False:
         yield "its orchestrator does not use the token of its agent yet. Restart it"
-    if not _is_on_tailscale(host):
+    if not _local_mac.is_on_tailscale(host):
         yield "it has no Tailscale address of its entry, and the new code listens only there. Connect it to Tailscale"
     if text := _update_check.refused_host(agent.words, agent.environment):
         yield f"{text} from {agent.service.path}"
-
-
-def _is_on_tailscale(host: Host) -> bool:
-    addresses = _resolver.addresses_of(host["tailscale_address"]) if host["tailscale_address"] else []
-    return any(http.is_own(join_host_port(address, host["port"])) for address in addresses)

@@ -22,7 +22,7 @@ from ....module_utils._node import files
 from ....module_utils._service.busy import BusyPolicy
 from ..._records._run_types import MacPlan
 from .._types import MacResult
-from . import _local_agents, _local_mac, _local_processes, _mac_code, _mac_files, _mac_plan
+from . import _agent_prefix, _local_agents, _local_mac, _local_processes, _mac_code, _mac_files, _mac_plan
 from ._local_agents import Agent
 
 POLL_SECONDS = 0.5
@@ -92,6 +92,7 @@ class _Restart:
         self.moved: _local_mac.Checkout | None = None
         self.edits: list[_mac_files.Edit] = []
         self.has_stopped = False
+        self.was_waiting = _is_waiting(self.agent)
 
     def run(self) -> MacResult:
         """Restart the Mac, unless something is in the way. Raises OSError after undoing what may have caused it."""
@@ -100,7 +101,7 @@ class _Restart:
         obstacle = _mac_plan.checkout_obstacle(self.name, checkout, commit) if checkout and commit else None
         if obstacle:
             return {"changed": False, "done": [], "obstacle": obstacle}
-        edits, was_running = self.planned_edits(), self._pid() is not None
+        edits, was_running = self.planned_edits(), self._pid() is not None and not self.was_waiting
         try:
             if checkout and commit and checkout.position != "same":
                 (_mac_code.fast_forward if checkout.position == "behind" else _mac_code.move_back)(folder, commit)
@@ -114,7 +115,8 @@ class _Restart:
             for edit in edits:
                 _mac_files.apply(edit, self.order["run_id"])
                 self.edits.append(edit)
-            self._start(self.order["stable_for"], checks_role=True)
+            with _agent_prefix.skipping():
+                self._start(self.order["stable_for"], checks_role=True)
         except OSError as exc:
             raise OSError(f"{str(exc).rstrip('.')}. {self._recover()}") from exc
         if self.plan["hands_over"]:
@@ -145,7 +147,8 @@ class _Restart:
         return needed
 
     def _reloaded_watchdogs(self, edits: t.Sequence[_mac_files.Edit]) -> list[Agent]:
-        return [watchdog for watchdog in self.watchdogs if _is_edited(watchdog, edits) and watchdog.service.status()]
+        outdated = (watchdog for watchdog in self.watchdogs if _is_edited(watchdog, edits) or _is_waiting(watchdog))
+        return [watchdog for watchdog in outdated if watchdog.service.status()]
 
     def _leads(self) -> bool:
         return self.plan["leader"] == self.name
@@ -244,8 +247,14 @@ class _Restart:
         try:
             if not self.has_stopped:
                 clauses.append("its orchestrator was not stopped")
+            elif self.was_waiting and (clauses or not self._is_loaded()):
+                # Its former files would make it a second leader, so this start keeps the check.
+                for agent in (*self._reloaded_watchdogs(self.edits), self.agent):
+                    agent.service.reload()
+                clauses.append("its agent waits again")
             elif clauses or not self._is_loaded():
-                self._start(0.0, checks_role=False)
+                with _agent_prefix.skipping() if self.plan["pid"] else contextlib.nullcontext():
+                    self._start(0.0, checks_role=False)
                 clauses.append("its orchestrator runs again")
             else:
                 clauses.append("its agent is loaded")
@@ -256,6 +265,11 @@ class _Restart:
             self.done.append("tried to restart the orchestrator")
         sentence = ", and ".join(clauses)
         return f"{sentence[0].upper()}{sentence[1:]}" if sentence.startswith("it") else sentence
+
+
+def _is_waiting(agent: Agent) -> bool:
+    status = agent.service.status()
+    return _local_processes.is_waiting(status and status.pid, _local_processes.listing())
 
 
 def _is_edited(agent: Agent, edits: t.Iterable[_mac_files.Edit]) -> bool:

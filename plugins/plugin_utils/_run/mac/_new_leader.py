@@ -17,15 +17,15 @@ from ....module_utils._release import pythons
 from ....module_utils._ringrift import launch, layout
 from ..._base import _launchd, _regular_file
 from ..._base._host import Host
+from ..._desired import _ports
 from ..._diagnosis import _mac_commands
 from ..._facts import _facts
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import MacStart
 from ..request import _controller
 from ..request._controller import Code, Controller, LocalLeader
-from . import _local_agents, _local_mac, _mac_code
+from . import _agent_prefix, _agent_setup, _local_agents, _local_mac, _mac_code
 from ._local_agents import Agent
-from ._mac_healers import ADDED_VARIABLE
 
 LABEL = "com.ringrift.p2p"
 # The agent is modelled on that of RingRift's installer for a Mac.
@@ -138,22 +138,27 @@ def _service() -> _launchd.Service:
     return _launchd.Service(LABEL, os.path.expanduser(f"~/{_local_agents.FOLDER}/{LABEL}.plist"))
 
 
-def write_agent(start: MacStart, keeps_healers: bool) -> str:
-    """Write the agent, and return its path. Raises OSError, also if that file exists."""
+def write_agent(start: MacStart, keeps_healers: bool, kept_engines: t.Container[str] = ()) -> str:
+    """Write the agent, and return its path. Raises OSError, also if that file exists.
+
+    `kept_engines` has the switches of the engines that stay on. The others stay off after a removal, too.
+    """
     folder, log, path = start["folder"], os.path.expanduser(_LOG), _service().path
-    variables = {
-        "PATH": _PATH,
-        "PYTHONPATH": folder,
-        launch.COORDINATOR_VARIABLE: "true",
-        launch.RAFT_VARIABLE: "false",
-        launch.UPDATE_VARIABLE: "0",
-    }
+    archive = _agent_setup.archive_path()
+    variables = {"PATH": _PATH, "PYTHONPATH": folder, launch.COORDINATOR_VARIABLE: "true", launch.UPDATE_VARIABLE: "0"}
+    if launch.RAFT_VARIABLE not in kept_engines:
+        variables[launch.RAFT_VARIABLE] = "false"
+    if launch.SWIM_VARIABLE not in kept_engines:
+        variables["PYTHONPATH"] = f"{archive}:{folder}"
     if start["token_file"]:
         # The empty value overrides a former token in RingRift's `.env` files.
         variables.update({launch.TOKEN_FILE_VARIABLE: start["token_file"], launch.TOKEN_VARIABLE: ""})
     if not keeps_healers:
         variables.update(
-            {**dict.fromkeys(launch.HEALER_SWITCHES, "0"), ADDED_VARIABLE: " ".join(launch.HEALER_SWITCHES)}
+            {
+                **dict.fromkeys(launch.HEALER_SWITCHES, "0"),
+                _agent_setup.ADDED_VARIABLE: " ".join(launch.HEALER_SWITCHES),
+            }
         )
     options = ["--node-id", start["name"], "--port", str(start["port"]), "--ringrift-path", os.path.dirname(folder)]
     options += ["--peers", ",".join(f"http://{peer}" for peer in start["peers"])] if start["peers"] else []
@@ -170,7 +175,8 @@ def write_agent(start: MacStart, keeps_healers: bool) -> str:
     }
     if os.path.lexists(path):
         raise FileExistsError(f"{path} has appeared since the check")
-    for file in (path, log):
+    for file in (path, log, archive):
         os.makedirs(os.path.dirname(file), exist_ok=True)
-    files.write(path, plistlib.dumps(plist, sort_keys=False), 0o644)
+    files.write(archive, _ports.without_swim())
+    files.write(path, plistlib.dumps(_agent_prefix.added(plist, start["name"]), sort_keys=False), 0o644)
     return path

@@ -5,7 +5,7 @@
 
 import typing as t
 
-from ..._desired import _pending
+from ..._desired import _pending, _ports
 from ..._diagnosis import _diagnosis
 from ..._diagnosis._types import Diagnosis, DiagnosisContext, NodeTarget
 from ..._diagnosis.cluster import _voters
@@ -56,6 +56,11 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         autostart={name: node.settings["autostart"] for name, node in nodes.items()},
         local_logs=inputs.local_logs,
         open_ports=inputs.open_ports,
+        closable_ports={
+            name: _ports.closable(node.settings, node.observation, bool(desired.plan["leader"]))
+            for name, node in nodes.items()
+            if node.observation["exposed_ports"]
+        },
     )
     cluster = {**cluster, "findings": cluster["findings"] + desired.manual_edits}
     return _diagnosis.diagnose(cluster, desired.plan, survey.observations, survey.settings, context)

@@ -6,6 +6,7 @@
 import functools
 import typing as t
 
+from ....module_utils._ringrift.launch import RAFT_PORTS
 from ..._base import _providers
 from ..._desired import _checkout_update
 from ..._desired._desired_state import DesiredNode
@@ -53,6 +54,8 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredClust
     successor = _successor(survey, plan)
     for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_nodes_without_raft(survey, plan)}:
         plan["nodes"][name]["without_raft"] = True
+    for name in _nodes_with_raft(survey) if survey.task == "setup" and plan["leader"] else ():
+        plan["nodes"][name]["closes_raft"] = True
     _complete_new_entries(survey, plan, settings_of)
 
     requested = survey.repairs.edits(plan["edits"]) if survey.may_edit_file else {}
@@ -160,6 +163,12 @@ def _successor(survey: Survey, plan: ClusterPlan) -> str | None:
     if name != survey.cluster["preferred_leader"] and not replaces_leader:
         return None
     return None if _leader_succession.has_taken_over(survey.observations[name]) else name
+
+
+def _nodes_with_raft(survey: Survey) -> list[str]:
+    """Return the nodes on which Raft listens, or would as soon as they become voters."""
+    nodes = survey.changeable.items()
+    return [name for name, node in nodes if _raft.runs_raft(node) or set(RAFT_PORTS) & set(node["exposed_ports"])]
 
 
 def _new_nodes_without_raft(survey: Survey, plan: ClusterPlan) -> list[str]:

@@ -7,12 +7,14 @@ import hashlib
 import posixpath
 import typing as t
 
+from ....module_utils._cluster import view
 from ....module_utils._generation.managed_files import SETTINGS
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._node import hosts_digest
 from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from ....module_utils._starts.environment_files import is_true
+from ....module_utils._starts.mechanisms import MechanismKind
 from ..._base import _text
 from ..._base._task_results import ConfigResult
 from ..._desired._desired_state import DesiredNode
@@ -22,6 +24,8 @@ from ..._facts._facts import Observations
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import LeaderPart
 from . import _leader_change, _node_work
+
+_STARTERS: tuple[MechanismKind, ...] = ("unit", "supervisord", "cron", "on_start")
 
 
 class RestoredLeadership(t.NamedTuple):
@@ -74,9 +78,13 @@ def restored_leadership(
     second_leaders = dict.fromkeys(
         sorted(regaining - {preferred, *sole_leaders}), f"it would get {COORDINATOR_VARIABLE}=true back"
     )
-    for name in cluster["voters"]:
-        if name in previews and _enables_raft(previews[name], observations[name]):
-            second_leaders.setdefault(name, "Raft would be enabled on it again")
+    voters = cluster["voters"]
+    enabled = [name for name in voters if name in previews and _enables_raft(previews[name], observations[name])]
+    written = {name: observations[name]["written"]["environment"] for name in voters if name in observations}
+    staying_off = [name for name in written if written[name].get(RAFT_VARIABLE) == "false" and name not in enabled]
+    # Raft elects nobody without a quorum.
+    for name in enabled if len(voters) - len(staying_off) >= view.quorum_size(voters) else ():
+        second_leaders.setdefault(name, "Raft would be enabled on it again")
     coordinators = (with_variable - regaining) | (regaining & {preferred, *sole_leaders})
     return RestoredLeadership(preferred, frozenset(coordinators), second_leaders)
 
@@ -220,12 +228,15 @@ def _enables_raft(preview: ConfigResult, observation: Observation) -> bool:
 
 
 def _disables_raft_itself(preview: ConfigResult, observation: Observation) -> bool:
-    """Return whether a drop-in or an environment file of the node's own unit keeps Raft off after the rollback.
+    """Return whether Raft stays off after the rollback: as a run has installed the node, or by a file of its unit.
 
     Other mechanisms prove nothing: their environment includes the managed variables, as that of the process does.
     """
     rewritten = _rewritten_paths(preview)
     kept = [item for item in observation["start_mechanisms"] if item["active"] and item["location"] not in rewritten]
+    if observation["orchestrator"]["base_python"] and not any(item["kind"] in _STARTERS for item in kept):
+        # Its `.env.local` has the switch. On a node of release 3.0.0, the last command runs again with its variables.
+        return True
     units = {item["name"] for item in kept if item["kind"] == "unit"}
     files = [item for item in kept if item["kind"] in ("drop_in", "environment_file") and item["name"] in units]
     values = [item["environment"][RAFT_VARIABLE] for item in files if RAFT_VARIABLE in item["environment"]]

@@ -7,7 +7,7 @@ import typing as t
 
 from ....module_utils._service import keeper_state, survival
 from ....module_utils._starts.environment_files import is_true
-from ..._desired import _desired_state, _paths, _pending, _rendering
+from ..._desired import _desired_state, _paths, _pending, _ports, _rendering
 from ..._diagnosis._types import Diagnosis, DiagnosisSummary
 from ..._diagnosis.node import _protection
 from ..._facts._facts import file_digest
@@ -45,14 +45,16 @@ def needing_restart(nodes: t.Mapping[str, _desired_state.DesiredNode]) -> dict[s
 
 
 def lacks_new_process(node: _desired_state.DesiredNode) -> bool:
-    """Return whether a crash would kill the node's trainings, or its healers would act, until it has restarted."""
+    """Return whether a crash would kill its trainings, its healers would act or a port stay open until it restarts."""
     observation = node.observation
     is_known = observation["errors"].keys().isdisjoint(KEEPER_PROBES)
     if not (is_known and observation["running"]["pid"] and node.settings["restart"]):
         return False
     running = observation["running"]["environment"]
     has_healers = any(is_true(running.get(name, "1")) for name in _pending.healers_to_switch_off(node))
-    return has_healers or (node.has_keeper and not observation["service"]["under_keeper"])
+    closable = _ports.closable(node.settings, observation, node.plan["closes_raft"])
+    has_open_port = not closable.isdisjoint(_ports.in_use(observation))
+    return has_healers or has_open_port or (node.has_keeper and not observation["service"]["under_keeper"])
 
 
 def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[Code], requested: bool) -> bool:

@@ -6,10 +6,11 @@
 import typing as t
 
 from ....module_utils._node.records import empty_record
+from ....module_utils._ringrift.launch import RAFT_VARIABLE
 from ..._base import _providers
 from ..._base._host import HostSummary
 from ..._base._task_results import ObserveResult
-from ..._desired import _firewall, _pending
+from ..._desired import _firewall, _pending, _ports
 from ..._desired._types import CodeUpdate
 from ..._diagnosis import _cluster_state
 from ..._diagnosis._types import Diagnosis, no_work, summarize
@@ -135,12 +136,23 @@ def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) 
         part["model_fetch"] = fetch
     if survey.task in ("setup", "protect"):
         part["keeps_healers"] = any(node.settings["remote_healers"] for node in chosen.nodes.values())
+        part["kept_engines"] = _kept_engines(survey, chosen)
         part["without_healers"] = [
             name for name in chosen.work.configure if _pending.healers_to_switch_off(chosen.nodes[name])
         ]
     if chosen.unprotectable:
         part["unprotectable"] = chosen.unprotectable
     return part
+
+
+def _kept_engines(survey: Survey, chosen: ChosenWork) -> list[str]:
+    """Return the switches of the engines that stay on in a machine without settings of its own."""
+    kept = {
+        name
+        for node in chosen.nodes.values()
+        for name in _ports.chosen(node.settings["environment"], node.settings["consensus"])
+    }
+    return sorted(kept if survey.cluster["preferred_leader"] else {*kept, RAFT_VARIABLE})
 
 
 def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> VotersPart:

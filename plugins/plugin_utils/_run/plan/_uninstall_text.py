@@ -5,7 +5,9 @@
 
 import typing as t
 
+from ....module_utils._ringrift.launch import SWIM_PORT
 from ..._base import _text
+from ..._desired import _ports
 from ..._facts._facts import Observations, has_deployed_code, has_embedded
 from ..._records._run_types import RunPlan
 from ..._report import _console
@@ -41,6 +43,8 @@ def lines(run_plan: RunPlan, past_runs: t.Sequence[ChangingRun], observations: O
         # Another controller may have made the repair, but the node remembers its state before that.
         if work["back"] and work["ran"] and not work["back"]["connected"] and name not in dict(faults):
             faults.append((name, "It was cut off from the cluster with its original files"))
+        if _ports.hides_swim(observations[name]) and SWIM_PORT in _ports.in_use(observations[name]):
+            faults.append((name, f"SWIM listens on port {SWIM_PORT} of all addresses, without a password"))
     for label, items in (("warning", warnings), ("returns", faults)):
         groups = _console.group_by_text(items)
         text += [f"{label:<8} {_text.compact_names(names)}: {_text.one_line(line)}" for names, line in groups]

@@ -11,6 +11,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ....module_utils._node.records import empty_record
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
+from ..._desired import _ports
 from ..._records._run_types import MacPlan
 from .._state import RunState
 from ..mac import _mac_restart, _new_leader
@@ -43,7 +44,11 @@ class StartLeader(_task_context.RunAction):
         try:
             if not start["has_agent"]:
                 keeps_healers = bool(self._switch(task_vars, "orchestrator_remote_healers"))
-                done.append(f"wrote the agent {_new_leader.write_agent(start, keeps_healers)}")
+                environment, consensus = (
+                    self._setting(task_vars, f"orchestrator_{key}") for key in ("environment", "consensus")
+                )
+                kept = _ports.chosen(environment if isinstance(environment, dict) else {}, consensus)
+                done.append(f"wrote the agent {_new_leader.write_agent(start, keeps_healers, kept)}")
             content, modified = _regular_file.read(source).decode(), os.path.getmtime(source)
         except OSError as exc:
             raise AnsibleActionFail(f"{name} can't be started: {exc}") from exc
@@ -68,7 +73,10 @@ class StartLeader(_task_context.RunAction):
         failure = {"failed": True, "msg": f"{name}: {error}"} if error else {}
         return {"changed": True, "done": [*done, *result["done"]], "done_on": name, **failure}
 
-    def _switch(self, task_vars: Variables, name: str) -> bool | None:
+    def _setting(self, task_vars: Variables, name: str) -> object:
         """Return a setting of the nodes. No node has a desired state yet that could supply it."""
-        value = _task_context.parsed_secret(self, task_vars, name, lambda value: value)
+        return _task_context.parsed_secret(self, task_vars, name, lambda value: value)
+
+    def _switch(self, task_vars: Variables, name: str) -> bool | None:
+        value = self._setting(task_vars, name)
         return None if value in (None, "") else bool(boolean(value, strict=False))

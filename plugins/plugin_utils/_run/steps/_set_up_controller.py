@@ -11,8 +11,7 @@ from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
 from ..calls._node_action import module_caller
-from ..check import _open_ports
-from ..mac import _mac_files, _mac_healers
+from ..mac import _agent_setup, _mac_files
 from ..plan import _removal
 from ..request import _inputs, _task_context
 from ..resume import _fulfilment
@@ -20,7 +19,7 @@ from ..work import _finalize, _setup
 
 
 class SetUpController(_task_context.RunAction):
-    """Creates the settings file or removes the scheduled check, and switches the Mac's healers."""
+    """Creates the settings file or removes the scheduled check, and edits the Mac's agents."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
         state = RunState.load(task_vars)
@@ -28,11 +27,7 @@ class SetUpController(_task_context.RunAction):
             return {"changed": False}
         step = self._unschedule if state.request.task == "uninstall" else self._create_settings
         result = step(state, task_vars)
-        if state.request.task == "setup":
-            source, checks = _task_context.hosts_file_path(self, task_vars), state.checks()
-            cluster = _inputs.read_cluster(_regular_file.read(source), source, state.setup["settings"])
-            result["notes"] = _open_ports.notes(cluster, _inputs.observations(checks))
-        for edit in _mac_healers.edits(state, state.plan):
+        for edit in _agent_setup.edits(state, state.plan):
             try:
                 if not self._task.check_mode:
                     _mac_files.apply(edit, state.setup["run"]["id"])

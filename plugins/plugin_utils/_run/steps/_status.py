@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Describe the nodes in one table."""
 
+import os
 import time
 
 from ..._base import _regular_file
@@ -10,6 +11,7 @@ from ..._base._module_action import ActionResult, Variables
 from ..._report import _report_files
 from .._state import RunState
 from ..check import _quick_status
+from ..mac import _local_logs
 from ..request import _command_line, _inputs, _task_context
 
 
@@ -22,7 +24,8 @@ class Status(_task_context.RunAction):
         cluster = _inputs.read_cluster(_regular_file.read(source), source, settings)
         directory, run_id = _report_files.directory_of(settings), state.setup["run"]["id"]
         earlier = _report_files.newest_report(directory, run_id)
-        status = _quick_status.lines(cluster, state.setup, state.checks(), time.time(), earlier)
+        waiting = [name for name, log in _local_logs.read(os.path.expanduser("~")).items() if log.is_waiting]
+        status = _quick_status.lines(cluster, state.setup, state.checks(), time.time(), earlier, waiting)
         lines = [_command_line.respelled(line) for line in status]
         try:
             if not self._task.check_mode:

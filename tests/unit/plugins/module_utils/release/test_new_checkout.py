@@ -141,6 +141,7 @@ def test_a_machine_gets_a_plain_checkout_and_keeps_its_pytorch_and_its_data(mach
     assert sorted(os.listdir(machine.root)) == [".git", "ai-service"]
     assert (machine.service / "logs/p2p.log").read_text() == "earlier"
     assert (machine.service / "venv" / BASE_PYTHON).read_text() == f"{sys.executable}\n"
+    assert (machine.service / ".env.local").read_text() == "RINGRIFT_RAFT_ENABLED=false\n"
     assert machine.install() == {"changed": False}
 
 

@@ -103,7 +103,7 @@ def test_the_headline_is_about_a_finding_of_the_highest_severity(codes, verified
     )
     if severity:
         assert any(item["summary"] in headline for item in findings if item["severity"] == severity)
-    elif {"PORT_OPEN", "LEADER_NOT_VOTER"}.intersection(item["code"] for item in findings):
+    elif {"PORT_OPEN", "PORT_PUBLIC", "LEADER_NOT_VOTER"}.intersection(item["code"] for item in findings):
         assert headline.startswith("The cluster works, but is at risk.")
     else:
         assert headline.startswith(("The cluster is healthy", "No problem was found"))

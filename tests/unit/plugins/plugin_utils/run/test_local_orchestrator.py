@@ -17,4 +17,4 @@ from ansible_collections.ringrift.p2p.tests.support.command_lines import LINES
 def test_only_the_script_that_python_runs_counts(monkeypatch, line, is_orchestrator):
     monkeypatch.setattr(command, "run", lambda *_: command.CommandResult(0, f"/sbin/launchd\n{line}\n", ""))
     monkeypatch.setattr(sys, "platform", "darwin")
-    assert _local_logs._is_running("mac") is is_orchestrator
+    assert _local_logs._is_running("mac", _local_logs._command_lines()) is is_orchestrator

@@ -3,14 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The plan for a cluster whose machines are all empty, and for the pass that starts them."""
 
-import socket
-
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process import fingerprint
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _result
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _open_ports
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._controller import Code, Controller, LocalLeader
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.steps import _write_report
@@ -234,16 +231,6 @@ def test_the_set_up_is_only_done_on_a_full_member(rented, fault, detail):
     }
     progress = _fulfilment.progress(acts.state(plan, hosts=checks, task="setup", p2p_judged_again=plan))
     assert [why["detail"] for why in progress["remaining"].values() if why["detail"]] == [detail] * bool(detail)
-
-
-def test_a_port_that_answers_on_a_public_address_is_named(monkeypatch):
-    observation = partial.observation({"orchestrator": {"base_python": PYTHON["path"]}, "addresses": []})
-    with socket.create_server(("127.0.0.1", 0)) as raft, socket.socket() as closed:
-        closed.bind(("127.0.0.1", 0))
-        monkeypatch.setattr(_open_ports, "PORTS", [raft.getsockname()[1]])
-        cluster = {"hosts": {GPU: {"public_address": "127.0.0.1", "port": closed.getsockname()[1]}}}
-        (note,) = _open_ports.notes(cluster, {GPU: observation})
-        assert note.startswith(f"Port {raft.getsockname()[1]} answers on the public address of {GPU}")
 
 
 def report_of(changes=(), **run):

@@ -8,7 +8,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback
-from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, NEW, Cluster, hosts
+from ansible_collections.ringrift.p2p.tests.support import partial
+from ansible_collections.ringrift.p2p.tests.support.failover_cluster import MAC, NEW, VOTERS, Cluster, hosts
 
 OFF, ON = ({"RINGRIFT_RAFT_ENABLED": value} for value in ("false", "true"))
 UNIT, SETTINGS = "/etc/systemd/system/ringrift-p2p.service", "/etc/ringrift/p2p.conf"
@@ -49,3 +50,33 @@ def test_only_a_file_of_the_nodes_own_unit_keeps_raft_off(mechanisms, also_remov
     restored = _leader_rollback.restored_leadership({NEW: preview}, {NEW: observation}, cluster, frozenset({MAC}), None)
 
     assert restored.second_leaders == ({NEW: "Raft would be enabled on it again"} if is_enabled else {})
+
+
+def second_leaders(observations, also_removed=()):
+    """Return the nodes that the removal of NEW's managed files would make second leaders."""
+    observations[NEW]["written"]["environment"], observations[NEW]["start_mechanisms"] = OFF, WITH_SYSTEMD
+    preview = {
+        "previous": "generation",
+        "files": [{"path": path, "action": "removed"} for path in (SETTINGS, MANAGED_DROP_IN, *also_removed)],
+        "restores": {"variables": None, "sets_coordinator": False, "hosts_file": False},
+    }
+    cluster = _parser.parse(hosts(MAC).encode(), "hosts.yaml")
+    observations = {name: partial.observation(item) for name, item in observations.items()}
+    restored = _leader_rollback.restored_leadership({NEW: preview}, observations, cluster, frozenset({MAC}), None)
+    return list(restored.second_leaders)
+
+
+def test_a_node_that_a_run_has_installed_keeps_raft_off_unless_the_operator_starts_it():
+    observation = Cluster().with_raft()[NEW]
+    assert second_leaders({NEW: observation}, [UNIT]) == [NEW]
+    observation["orchestrator"]["base_python"] = "/usr/bin/python3"
+    assert second_leaders({NEW: observation}, [UNIT]) == []
+    assert second_leaders({NEW: observation}) == [NEW]
+
+
+@pytest.mark.parametrize(("count", "expected"), [(3, []), (2, [NEW])])
+def test_raft_may_return_to_fewer_voters_than_a_quorum(count, expected):
+    cluster = Cluster().with_raft()
+    for name in VOTERS[-count:]:
+        cluster[name]["written"]["environment"] = OFF
+    assert second_leaders({name: cluster[name] for name in VOTERS}) == expected
