@@ -303,10 +303,17 @@ class Run:
                 result["results"] = [{**result, "item": item["item"]} for result, item in zip(results, items)]
             self.plan_lines += result.get("plan_lines", ())
             for target in targets if "register" in task else ():
-                self.hostvars[target][task["register"]] = result
+                self.hostvars[target].update(self._registered(task["register"], result, host, scope))
             failure = result if result.get("failed") and not task.get("ignore_errors") else failure
         if failure:
             raise TaskFailed(failure)
+
+    def _registered(self, register, result, host, scope):
+        """Return the variables that a task registers: its result under one name, or the values of a mapping."""
+        if isinstance(register, str):
+            return {register: result}
+        variables = {**self.variables(host, scope), "_task": {"result": result}}
+        return {name: expression(text)(variables) for name, text in register.items()}
 
     def _action(self, task, action, host, variables, targets):
         arguments = render(task[action] or {}, variables)
