@@ -116,7 +116,7 @@ class ActionModule(node_info.ActionModule):
     def _preview_rollback(self, state: RunState, task_vars: Variables) -> ActionResult:
         """Return the generation to which the node would return. If this fails, the node is skipped and reported."""
         retained: list[Retained] = ["code", "hosts_file"] if state.request.task == "uninstall" else []
-        retained += ["repairs"] if state.request.keeps_repairs else []
+        retained += ["repairs", "token"] if state.request.keeps_repairs else ["token"]
         call = _modules.node_config({"state": "rolled_back", "run": state.request.undone_run, "retain": retained})
         preview = module_caller(self, task_vars)(call.module, call.arguments, True)
         return {key: value for key, value in preview.items() if key not in ("changed", "diff")}

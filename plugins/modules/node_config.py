@@ -246,10 +246,10 @@ options:
         version_added: 1.7.0
   retain:
     description: What a rollback leaves as it is now. V(code) is the git checkout. V(repairs) are the files that an
-      update has written along with its code.
+      update has written along with its code. V(token) is the cluster's token, in whichever file.
     type: list
     elements: str
-    choices: [code, hosts_file, repairs]
+    choices: [code, hosts_file, repairs, token]
     default: []
     version_added: 1.7.0
   branch:
