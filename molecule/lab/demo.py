@@ -26,9 +26,11 @@ PLAYBOOKS = os.path.join(ROOT, "playbooks")
 CONFIGURATION = os.path.join(inventory.FOLDER, "p2p.yml")
 # Fewer and larger waves, and time for them where the machine has other work, too. The stand-in joins within seconds.
 SETTINGS = "p2p_batch=100 p2p_join_timeout=180 p2p_join_grace=10 p2p_stable_for=3"
+TOKEN = "token-of-the-demo"
 LAB_ENVIRONMENT = {
     "LAB_FIELD_VERSION": "earlier",
     "LAB_FIELD_SELFPLAY": "1",
+    "LAB_FIELD_TOKEN": TOKEN,
     # Cron would take up to a minute to start this node.
     "LAB_FIELD_STARTS": "runpod-a100-1:on_start",
     # The demo leaves conflicting supervisors to the scenarios.

@@ -14,7 +14,7 @@ ObstacleName = t.Literal[
     "voter_replaced", "voters_not_installed", "voters_new",
     "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
     "voters_unverified", "voters_slow", "voters_removed", "voters_lost",
-    "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new",
+    "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new", "service_holds_code",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -50,6 +50,11 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "restart_is_futile": Obstacle(
         "Resolve the node's other findings first. Until then, a restart would not help, so runs skip the node.",
         DIAGNOSE,
+        fails_run=False,
+    ),
+    "service_holds_code": Obstacle(
+        "Its <service> runs that commit, so updates skip the node. Stop the service, run this, and start it again.",
+        None,
         fails_run=False,
     ),
     "model_is_gone": Obstacle(

@@ -11,6 +11,7 @@ from .._findings._catalogue import CATALOGUE, CAUSES, SEVERE, Trait
 from .._records._types import ClusterSnapshot, ReportedFinding
 from . import _headline, _layout, _node_table, _report, _snapshot, _symptoms
 from ._report import FindingGroup
+from ._verdict import STANDING_RISKS
 
 # Critical and high findings are always printed. The report has any others beyond this many blocks.
 MAX_BLOCKS = 8
@@ -43,15 +44,19 @@ def split(snapshot: ClusterSnapshot, max_blocks: int = MAX_BLOCKS) -> tuple[list
     """Return the groups that get a block, and the minor ones."""
     groups = causes_and_symptoms(snapshot)[0]
     blocks = [group for group in groups if not group["muted"] and _needs_block(group, snapshot)]
-    blocks = blocks[: max(max_blocks, sum(group["severity"] in SEVERE for group in blocks))]
+    blocks = [group for number, group in enumerate(blocks) if number < max_blocks or _decides_verdict(group)]
     # The line `later` has the nodes that were skipped for their jobs.
     return blocks, [group for group in groups if group not in blocks and group["code"] != "BUSY"]
 
 
+def _decides_verdict(group: FindingGroup) -> bool:
+    return group["severity"] in SEVERE or group["code"] in STANDING_RISKS
+
+
 def _needs_block(group: FindingGroup, snapshot: ClusterSnapshot) -> bool:
-    """Return whether a cause is severe, concerns a repair, or is about a node that is not connected."""
-    if group["severity"] != "medium":
-        return group["severity"] in SEVERE
+    """Return whether a cause decides the verdict, concerns a repair, or is about a node that is not connected."""
+    if _decides_verdict(group) or group["severity"] != "medium":
+        return _decides_verdict(group)
     is_missing = any(not snapshot["nodes"][name]["connected"] for name in group["nodes"] if name in snapshot["nodes"])
     is_current = group["code"] != "BUSY" and not CAUSES[group["cause_name"]].is_over
     return is_current and (_is_repaired(group) or group["fails_run"] or is_missing)
@@ -110,7 +115,7 @@ def _who_fixes(group: FindingGroup) -> str:
         return "stabilize has to skip it."
     if _is_repaired(group):
         return f"stabilize fixes it, except on {_text.compact_names(skipped)}." if skipped else "stabilize fixes it."
-    return "It needs you." if group["severity"] in SEVERE or group["fails_run"] else ""
+    return "It needs you." if _decides_verdict(group) or group["fails_run"] else ""
 
 
 def minor_text(groups: t.Iterable[FindingGroup]) -> list[str]:

@@ -14,7 +14,7 @@ from .._base import _command, _text
 from .._base._command import PlaybookCommand
 from .._base._request import Request
 from .._base._settings import TASKS
-from .._findings._catalogue import DIAGNOSE, PROTECT, RESTART_NODE, STABILIZE
+from .._findings._catalogue import DIAGNOSE, RESTART_NODE, SETUP, STABILIZE
 from .._records._types import Report, SetupStep
 from . import _advice, _request
 from ._advice import NextStep, for_group
@@ -38,8 +38,11 @@ def next_step(report: Report) -> NextStep:
 
 
 def _about(find: t.Callable[[RunEnd], FindingGroup | None]) -> Step:
-    """Return the step that resolves a group of findings, if `find` returns one."""
-    return Step(find, lambda end: for_group(t.cast(FindingGroup, find(end))))
+    """Return the step that resolves a group of findings, if `find` returns one that no severe finding outranks."""
+    return Step(
+        lambda end: (group := find(end)) and not end.outranks(group),
+        lambda end: for_group(t.cast(FindingGroup, find(end))),
+    )
 
 
 def _names(nodes: t.Sequence[str]) -> str:
@@ -49,6 +52,7 @@ def _names(nodes: t.Sequence[str]) -> str:
 _NOTHING = NextStep("nothing")
 _RETRY = "Fix the problems above, then run this again"
 _SELF_RECOVERY = "Let the nodes recover from crashes and hangs by themselves"
+_PROTECTING_SETUP = NextStep(f"{_SELF_RECOVERY}. This restarts them, voters one at a time", SETUP)
 _SCHEDULE = PlaybookCommand(Request("schedule"))
 SETUP_STEPS: dict[SetupStep, NextStep] = {
     "chat": NextStep(
@@ -215,7 +219,7 @@ _AFTER_SUCCESS = (
         ),
     ),
     _about(lambda end: next(iter(end.outdated_leader), None)),
-    Step(lambda end: end.may_protect and end.findings.protected_in_place, lambda _: NextStep(_SELF_RECOVERY, PROTECT)),
+    Step(lambda end: end.may_protect and end.findings.protected_in_place, lambda _: _PROTECTING_SETUP),
     Step(lambda end: end.may_protect and end.findings.protected_by_run, lambda end: end.protect(_SELF_RECOVERY)),
     _about(lambda end: end.degrading_finding),
     Step(
@@ -226,9 +230,10 @@ _AFTER_SUCCESS = (
             "`status: offline` for it."
         ),
     ),
-    _about(lambda end: next(iter(end.findings.of_causes("NO_WORK.switched_off", "MODEL_UNSAVED.due")), None)),
-    Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
+    _about(lambda end: end.severe_finding),
     Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
+    _about(lambda end: next(iter(end.findings.of_causes("MODEL_UNSAVED.due")), None)),
+    Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
     Step(lambda _: True, lambda _: _NOTHING),
 )
 
@@ -236,7 +241,9 @@ _AFTER_PROBLEMS = (
     _about(lambda end: end.missing_voters),
     Step(
         lambda end: (
-            end.request.task == "protect" and end.findings.protected_by_run and not end.findings.protected_in_place
+            end.request.task == "protect"
+            and end.findings.protected_by_run
+            and not (end.findings.protected_in_place or end.findings.severe)
         ),
         lambda end: end.protect(_SELF_RECOVERY),
     ),

@@ -9,9 +9,9 @@ from .._base import _command, _providers
 from .._base._command import PlaybookCommand
 from .._base._request import Playbook, Request
 from .._base._settings import TASKS
-from .._findings._catalogue import SEVERE
+from .._findings._catalogue import SEVERE, prevents_joining
 from .._records._types import OpenTask, RemainingReason, Report
-from . import _advice, _open_tasks, _request, _result, _verdict
+from . import _advice, _causes, _open_tasks, _request, _result, _verdict
 from ._advice import NextStep
 from ._open_findings import OpenFindings, is_standing
 from ._report import FindingGroup
@@ -38,8 +38,13 @@ class RunEnd:
         self.has_stopped_without_changes = bool(report["stopped"]) and not report["changes"]
         self.has_found_repairs = self.only_looks and self.findings.has_work and bool(self.findings.repairable)
         self.is_starting = bool(self.findings.of_code("STARTING")) and not self.findings.has_work
+        causes = {group["cause_name"] for group in _causes.causes_and_symptoms(self.after)[0]}
+        severe = [group for group in self.findings.groups if group["severity"] in SEVERE]
+        self.severe_finding = min(severe, key=lambda group: group["cause_name"] not in causes, default=None)
+        # The protection replaces a watchdog, and so also resolves that finding.
+        has_other_fault = self.findings.severe or any(group["code"] != "RIVAL_MANAGER" for group in severe)
         # After a rollback, the operator has just chosen what to take away.
-        self.may_protect = not (self.findings.severe or self.request.rolls_back)
+        self.may_protect = not (has_other_fault or self.findings.risks or self.request.rolls_back)
         self.missing = missing_nodes(self.after)
         self.missing_macs = bool(self.missing) and self._are_unmanaged(self.missing)
         self.has_replaced_mac = self.has_worked and bool(self.request.leader) and self.missing_macs
@@ -138,6 +143,11 @@ class RunEnd:
         )
 
     # --- the findings that matter for this request ---
+
+    def outranks(self, group: FindingGroup) -> bool:
+        """Return whether a severe finding must come before this group. The cause of a missing node never waits."""
+        is_minor = group["severity"] not in SEVERE and not (group["out"] and prevents_joining(group["cause_name"]))
+        return is_minor and self.severe_finding is not None
 
     @property
     def older_hosts_file(self) -> FindingGroup | None:

@@ -82,7 +82,8 @@ def test_a_service_delays_no_restart_and_keeps_its_code(words):
         assert run.report["run"]["progress"]["kept"] == [scene.name]
         assert set(operator.nodes) - set(operator.on(commit)) == {scene.name}
         assert scene.process.status is None
-        assert not causes(scene.play("diagnose"))
+        # An evaluator leaves the GPU to the queue, which gives another commit no work.
+        assert causes(scene.play("diagnose")) == (["NO_WORK.other_version"] if "evaluator" in words else [])
         command = next(line for line in run.report["run"]["notes"] if line.startswith("ansible-playbook"))
         with scene.machine.entered():
             scene.process.exit(0)

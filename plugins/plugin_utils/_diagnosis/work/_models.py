@@ -6,6 +6,7 @@
 The files on both ends are compared, because the leader drops a claim after an hour, and a restart loses the report.
 """
 
+import itertools
 import os
 import typing as t
 
@@ -46,12 +47,29 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
         for state, cause in _CAUSES.items():
             if lacking := [model for model in reversed(models) if model["state"] == state]:
                 yield _finding(cause, lacking, view, work, name)
-        if lost := [model for model in reversed(models) if model["state"] == "lost"]:
-            evidence = [f"{model['path']}, finished {_age(model, work)} ago" for model in lost[:SHOWN_MODELS]]
-            yield _findings.make("MODEL_UNSAVED.lost", name, evidence)
+        lost = [model for model in reversed(models) if model["state"] == "lost"]
+        evidence = [f"{model['path']}, finished {_age(model, work)} ago" for model in lost]
+        if evidence := [*evidence, *_overwritten_unseen(models, view, work, name)]:
+            yield _findings.make("MODEL_UNSAVED.lost", name, evidence[:SHOWN_MODELS])
     if unchecked and work.queue:
         evidence = [f"it is unknown whether {work.leader} has the last models of {_text.join_names(unchecked, 3)}"]
         yield _findings.make("NO_WORK.models_unknown", None, evidence, names)
+
+
+def _overwritten_unseen(models: t.Sequence[Model], view: ClusterView, work: Work, name: str) -> t.Iterator[str]:
+    """Describe each abandoned training whose model a later one has overwritten before any check saw it finished."""
+    node = view.observed.get(name)
+    if node is None or node["models"] is None or work.models is None or not _features.of(node).overwrites_models:
+        return
+    dates = [model["modified"] for model in models]
+    copies = [date for file_name, date in work.models.items() if file_name.startswith(COPY_PREFIX)]
+    # A worker claims nothing while a training runs, so each one has saved its model before the next claim.
+    for training, later in itertools.pairwise(node["logged_trainings"]):
+        start, end = training["claimed_at"], later["claimed_at"]
+        is_undelivered = training["abandoned_at"] and not training["has_failed"] and work.now - end < KEPT_SECONDS
+        is_known = any(start <= date < end for date in (*dates, *copies))
+        if is_undelivered and not is_known and max(dates) >= end:
+            yield f"the model of the training that it claimed {_text.format_duration(work.now - start)} ago"
 
 
 def _finding(cause: Cause, models: t.Sequence[Model], view: ClusterView, work: Work, name: str) -> Finding:

@@ -22,14 +22,17 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     for name, node in work.nodes.items():
         if not (work.has_other_version(name) and takes_work(node, view.cluster["hosts"][name])):
             continue
-        if _services.holding_code(node):
-            continue
         text, names = _version_text.of_process(node), {"leader": str(work.leader)}
         own, leaders = _version_text.parse(text), _version_text.parse(work.leaders_version)
         evidence = [f"it runs {text}, and the leader {work.leader} runs {work.leaders_version}"]
         target = view.context.targets.get(name)
         if target and target.get("version") and not target["revision"]:
             yield _findings.make("NO_WORK.other_branch", name, evidence, names)
+        elif services := _services.holding_code(node):
+            finding = _findings.make("NO_WORK.other_version", name, evidence, names)
+            first = _step(view, work, name, leaders) if leaders else None
+            names["service"] = _services.NAMES[services[0]["role"]]
+            yield _findings.with_obstacle(finding, "service_holds_code", names, first)
         elif _is_being_updated(view, work, name):
             continue
         elif own and leaders and not node["running"]["environment"].get(VERSION_VARIABLE):

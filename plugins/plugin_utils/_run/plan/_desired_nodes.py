@@ -86,8 +86,8 @@ def desired_nodes(
                 desired.tokens[name] = str(settings["cluster_token"]).strip()
             if not _facts.has_orchestrator(observation):
                 decision = desired.not_installed[name] = decide_installation(name, settings)
-                if decision.is_refused:
-                    desired.refused[name] = decision.finding["evidence"]
+                if decision.refusals:
+                    desired.refused[name] = list(decision.refusals)
                 continue
             settings["cluster_token"] = settings["cluster_token"] or _cluster_token.for_node(observation, token)
             if node_plan["steps_down"]:

@@ -54,7 +54,7 @@ class Decision(t.NamedTuple):
     finding: Finding
     installation: PlannedInstallation | None = None
     # This run should install it, but can't.
-    is_refused: bool = False
+    refusals: t.Sequence[str] = ()
 
 
 def nodes_to_ask(observed: t.Collection[Observation], outside: t.Iterable[str], voters: t.Container[str]) -> list[str]:
@@ -109,13 +109,13 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         )
     code = cluster_code(survey)
     if not (code or settings["repository"]):
-        return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, ["no repository is known for it"]))
+        return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, evidence))
     is_selected = "other" in survey.repairs.repairs and name in survey.scope
     is_due = is_selected and survey.task in (*INSTALLING_TASKS, "diagnose") and inputs.installed is None
     installation = _plan(name, settings, machine, code, survey)
     if obstacles := _obstacles(name, settings, machine, installation, code, survey):
         reasons = [line for obstacle in obstacles for line in obstacle["evidence"]]
-        return Decision({**obstacles[0], "evidence": reasons}, is_refused=is_due)
+        return Decision({**obstacles[0], "evidence": [*reasons, *evidence]}, refusals=reasons if is_due else ())
     finding = _findings.make("NO_ORCHESTRATOR.new", name, evidence)
     if machine["is_unfinished"]:
         finding = _findings.make("NO_ORCHESTRATOR.unfinished", name, [f"{installation['root']} is unfinished"])

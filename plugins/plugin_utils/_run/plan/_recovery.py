@@ -105,11 +105,12 @@ def plan_recovery(
     marked = [name for name in lost if name in hosts and hosts[name]["entry"].get(_LOST_KEY)]
     unconfirmed = [name for name in lost if name not in {*request.gone, *long_unreachable, *marked, *outside}]
     errors += _unconfirmed_losses(unconfirmed, request, settings)
-    if cluster["preferred_leader"] in lost:
-        errors.append(
-            f"preferred_leader in {source} is the lost voter {cluster['preferred_leader']}: choose another node, or "
-            "the cluster will have no leader"
-        )
+    if (leader := request.leader or cluster["preferred_leader"]) in lost:
+        successor = next((name for name in survivors if name in observations), "<node>")
+        command = request._replace(leader=successor).command_line()
+        errors.append(f"the leader {leader} is a lost voter, so the cluster would have none. Choose one: `{command}`")
+    elif cluster["preferred_leader"] in survivors and leader != cluster["preferred_leader"]:
+        errors.append("the leader has survived, so leave out p2p_leader. Run `stabilize` with it afterwards")
     added = _new_voters(survivors, lost, cluster, observations, views)
     if len(survivors) + len(added) < MINIMUM_VOTERS:
         errors.append(

@@ -352,6 +352,6 @@ def _unusable_leader_option(leader: str, inputs: EvaluationInputs) -> list[str]:
     """Return why this kind of run can't apply `p2p_leader`."""
     if not leader or inputs.final:
         return []
-    if inputs.previews is not None or inputs.recovering:
-        return ["p2p_leader cannot be combined with a rollback or a recovery. Run `stabilize` with it afterwards."]
+    if inputs.previews is not None:
+        return ["p2p_leader cannot be combined with a rollback. Run `stabilize` with it afterwards."]
     return []

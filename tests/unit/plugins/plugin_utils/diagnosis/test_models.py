@@ -273,3 +273,16 @@ def test_a_retired_cause_stays_valid_in_a_mute(cause):
     assert cause in set(_catalogue.RETIRED_CAUSES) - set(_catalogue.CAUSES)
     assert _mutes.usable(mutes, lambda value: value) == (mutes, [])
     assert [mute["code"] for mute in _mutes.expand(mutes, {}).mutes] == [cause]
+
+
+@pytest.mark.parametrize(("is_copied", "has_failed"), [(False, False), (True, False), (False, True)])
+def test_a_model_that_is_overwritten_between_two_checks_is_reported(cluster, is_copied, has_failed):
+    cluster[WORKER]["orchestrator"]["has_access_policy"] = False
+    claim(cluster, 3 * HOUR, is_abandoned=True, has_failed=has_failed)
+    claim(cluster, 2 * HOUR, is_abandoned=True)
+    cluster.write_model(HOUR)
+    if is_copied:
+        cluster.models["recovered_hex8_2p_1_a.pth"] = cluster.now - 2.5 * HOUR
+    cluster.check()
+    causes = [finding["cause_name"] for finding in cluster.report["after"]["findings"]]
+    assert ("MODEL_UNSAVED.lost" in causes) is not (is_copied or has_failed)

@@ -7,7 +7,13 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _request, _verdict
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _next_step,
+    _report,
+    _request,
+    _screen,
+    _verdict,
+)
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding
@@ -183,7 +189,7 @@ def test_an_event_that_is_over_needs_no_step(cause):
 
 @pytest.mark.parametrize("cause", SEVERE_PAST_EVENTS)
 @pytest.mark.parametrize(
-    ("others", "later_command"), [([], ""), (["UNPROTECTED"], f"{PLAYBOOK}protect")], ids=["alone", "unprotected"]
+    ("others", "later_command"), [([], ""), (["UNPROTECTED"], f"{PLAYBOOK}setup")], ids=["alone", "unprotected"]
 )
 def test_a_severe_event_is_the_next_step_once_and_then_makes_way(cause, others, later_command):
     diagnosis = cases.diagnosis(22, findings=[any_finding(name, WORKER) for name in (cause, *others)])
@@ -203,7 +209,7 @@ def test_no_command_ends_or_ignores_a_pause(causes):
 
 
 def test_the_keeper_comes_before_the_supervisor_that_it_replaces():
-    assert step_with({"RIVAL_MANAGER": WORKER, "UNPROTECTED": WORKER}, diagnose_only=True).command.endswith("protect")
+    assert step_with({"RIVAL_MANAGER": WORKER, "UNPROTECTED": WORKER}, diagnose_only=True).command.endswith("setup")
 
 
 def test_a_failover_ends_with_the_warning_that_the_former_leader_returns():
@@ -271,3 +277,27 @@ def test_a_standing_risk_is_never_healthy_with_nothing_to_do(cause):
     assert _next_step.next_step(report).why.startswith(cause)
     report["after"]["findings"][0]["muted"] = {"until": "2099-01-01", "reason": "the provider filters"}
     assert (_verdict.of_report(report), _next_step.next_step(report).why) == ("healthy", "nothing")
+
+
+def report_with(*findings, **run):
+    diagnosis = cases.diagnosis(8, findings=findings)
+    return _report.build(diagnosis, None, {}, {**cases.RUN, **run}, cluster=cases.cluster(8))
+
+
+@pytest.mark.parametrize("run", [{"diagnose_only": True}, {}], ids=["diagnosis", "repair"])
+@pytest.mark.parametrize("severe", ["NO_WORK.switched_off", "NO_WORK.idle_gpu", "NO_WORK.model_missing"])
+@pytest.mark.parametrize("minor", ["UNPROTECTED.no_keeper", "MODEL_UNSAVED.due", "NO_ORCHESTRATOR.worker", "PORT_OPEN"])
+def test_no_minor_finding_comes_before_a_severe_one(minor, severe, run):
+    first, second = cases.names(8)[6:]
+    report = report_with(any_finding(severe, first), any_finding(minor, second, severity="medium"), **run)
+    assert _next_step.next_step(report).why.startswith(severe)
+
+
+@pytest.mark.parametrize("code", _verdict.STANDING_RISKS)
+def test_a_risk_is_never_minor_and_comes_before_the_protection(code):
+    unprotected = any_finding("UNPROTECTED.no_keeper", cases.names(8)[7])
+    report = report_with(any_finding(code), unprotected)
+    lines = _screen.report_lines(report, "")
+    assert _next_step.next_step(report).why.startswith(code) and "at risk" in "".join(lines)
+    assert not [line for line in lines if line.startswith("minor") and code in line]
+    assert _next_step.next_step(report_with(unprotected)).command == f"{PLAYBOOK}setup"

@@ -366,7 +366,7 @@ def test_the_same_command_only_shares_the_hosts_file_with_nodes_that_have_missed
         (lambda cluster: cluster.mac_died().observed.pop(NEW), NEW, {}, "--limit excludes"),
         (Cluster.mac_died, "somebody", {}, "not in hosts.yaml"),
         (Cluster.mac_died, MAC, {}, "does not respond"),
-        (Cluster.mac_died, NEW, {"recovering": True}, "cannot be combined"),
+        (Cluster.mac_died, NEW, {"previews": {}}, "cannot be combined"),
     ],
 )
 def test_a_failover_that_would_leave_no_leader_or_two_is_refused(cluster, prepare, leader, inputs, reason):

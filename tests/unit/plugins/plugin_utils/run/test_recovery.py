@@ -34,6 +34,7 @@ def _observed():
 def recover(observed, text=TEXT, unseen=None, **settings):
     settings = {**healthy.SETTINGS, "p2p_survivors": LEFT, **settings}
     request = Request("recover", survivors=tuple(settings["p2p_survivors"]), gone=tuple(settings["p2p_gone"]))
+    request = request._replace(leader=settings["p2p_leader"])
     return _recovery.plan_recovery(
         text.encode(), "hosts.yaml", settings, request, list(observed), observed, GONE if unseen is None else unseen
     )
@@ -223,3 +224,18 @@ def test_the_final_check_does_not_report_a_surviving_mac_as_returned(observed):
     final_plan = healthy.judge(recovered, list(observed), observed, final=True)
     result = _recovery.with_returned_voters(final_plan, [*VOTERS, "mac-studio"], observed)
     assert result["before"]["problems"] == final_plan["before"]["problems"] and result["required_step"] is None
+
+
+def test_a_lost_leader_is_replaced_in_the_same_recovery(observed):
+    text = f"preferred_leader: {GONE[0]}\n" + re.sub(r"(?m)^preferred_leader:.*\n", "", TEXT)
+    assert f"-e p2p_leader={LEFT[0]}`" in refused(observed, text)
+    assert GONE[1] in refused(observed, text, p2p_leader=GONE[1])
+    found = recover(observed, text, p2p_leader=LEFT[1])
+    for name in set(observed) - set(GONE):
+        observed[name]["observation"]["view"].update(role="follower", leader_id=None)
+    judged = healthy.judge(
+        found.content.decode(), list(observed), observed, settings={"p2p_leader": LEFT[1]}, recovering=True
+    )
+    run_plan = _recovery.with_new_voters(judged, found)
+    assert not run_plan.get("refusals")
+    assert (run_plan["preferred_leader"], run_plan["waves"][0]) == (LEFT[1], [LEFT[1]])
