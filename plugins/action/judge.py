@@ -56,7 +56,7 @@ def _mac_lines(run_plan: RunPlan) -> list[str]:
 
 def _stages(state: RunState, run_plan: RunPlan, plan_lines: t.Sequence[str]) -> ActionResult:
     """Return what the playbook needs to skip its stages: the hosts that work, and whether only the report is due."""
-    has_last_steps = run_plan.get("macs") or run_plan.get("model_fetch") or state.request.task in ("setup", "uninstall")
+    has_last_steps = run_plan.get("macs") or run_plan.get("model_fetch") or state.request.traits.has_last_steps
     has_last_steps = has_last_steps or bool(_model_copies.unsaved_nodes(state, run_plan))
     return {
         "at_work": run_plan["at_work"] if run_plan["act"] else [],
@@ -163,7 +163,7 @@ class _Check:
             raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
         directory, run_id = _report_files.directory_of(settings), self.setup["run"]["id"]
         past_runs = _report_files.runs_with_changes(directory, run_id, requested_run)
-        hosts_path, is_uninstall = os.path.realpath(self.source), self.state.request.task == "uninstall"
+        hosts_path, is_uninstall = os.path.realpath(self.source), self.state.request.traits.uninstalls
         past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
         past_runs = _rollback.with_repairs_apart(past_runs)
         previews = {name: node.rollback_preview for name, node in self.state.nodes.items()}
@@ -254,7 +254,7 @@ class _Check:
         dropping = {name for name, result in self.observed.items() if result.get("drops_connections")}
         inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed), dropping))
         may_run_code = not (state.only_diagnoses or inputs.check_mode or inputs.final or state.first_pass)
-        observations, is_setup = _inputs.observations(self.observed), state.request.task == "setup"
+        observations, is_setup = _inputs.observations(self.observed), state.request.traits.sets_up
         inputs = inputs._replace(controller=_new_leader.read_controller(cluster, observations, is_setup, may_run_code))
         if state.request.leader:
             inputs = inputs._replace(controller_mac=_mac_check.controller_mac(state, cluster, limit))

@@ -115,7 +115,7 @@ class ActionModule(node_info.ActionModule):
 
     def _preview_rollback(self, state: RunState, task_vars: Variables) -> ActionResult:
         """Return the generation to which the node would return. If this fails, the node is skipped and reported."""
-        retained: list[Retained] = ["code", "hosts_file"] if state.request.task == "uninstall" else []
+        retained: list[Retained] = ["code", "hosts_file"] if state.request.traits.uninstalls else []
         retained += ["repairs", "token"] if state.request.keeps_repairs else ["token"]
         call = _modules.node_config({"state": "rolled_back", "run": state.request.undone_run, "retain": retained})
         preview = module_caller(self, task_vars)(call.module, call.arguments, True)
@@ -150,7 +150,7 @@ class ActionModule(node_info.ActionModule):
         def rendered(variable: str) -> t.Any:
             return self._templar.template(task_vars.get(variable))
 
-        updates = arguments["first"] and state.request.task == "update"
+        updates = arguments["first"] and state.request.traits.updates
         queries_others = name in setup["askers"]
         node_options = {
             "path": state.node(name).installation.get("folder") or rendered("p2p_path"),

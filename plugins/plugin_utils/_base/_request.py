@@ -7,13 +7,10 @@ import json
 import shlex
 import typing as t
 
-from . import _text
+from . import _tasks, _text
+from ._tasks import Playbook
 
-Playbook = t.Literal[
-    "stabilize", "setup", "update", "restart", "uninstall", "rollback", "recover", "protect", "diagnose", "plan",
-    "schedule", "resume", "fetch_hosts_file",
-]  # fmt: skip
-PLAYBOOKS: tuple[Playbook, ...] = t.get_args(Playbook)
+INSTALLING_TASKS = tuple(task for task, traits in _tasks.TASKS.items() if traits.installs)
 COMMAND_PREFIX = "ansible-playbook ringrift.p2p."
 # The operator replaces these, so they are printed without quotes.
 _PLACEHOLDERS = ("<commit>", "<node>", "<run>", "<url>", "<voter>")
@@ -28,8 +25,6 @@ _FIELDS = {
     "p2p_busy": "busy",
     "p2p_busy_wait": "busy_wait",
 }
-# These install RingRift on an empty machine, or show that they would.
-INSTALLING_TASKS: tuple[Playbook, ...] = ("stabilize", "setup", "plan")
 
 
 class StoredRequest(t.TypedDict):
@@ -66,20 +61,25 @@ class Request(t.NamedTuple):
     tag_options: tuple[str, ...] = ()
 
     @property
+    def traits(self) -> _tasks.Traits:
+        """What the task does."""
+        return _tasks.TASKS[self.task]
+
+    @property
     def only_diagnoses(self) -> bool:
         """Whether the run ends after its first check."""
-        return self.task in ("diagnose", "plan")
+        return self.traits.only_diagnoses
 
     @property
     def rolls_back(self) -> bool:
         """Whether the run undoes earlier ones."""
-        return self.task in ("rollback", "uninstall")
+        return self.traits.undoes_runs or self.traits.uninstalls
 
     @property
     def undone_run(self) -> str:
         """The first run that a rollback or a removal undoes. It is empty for the last one."""
         # Every run's ID sorts after this one.
-        return "0" if self.task == "uninstall" else self.run
+        return "0" if self.traits.uninstalls else self.run
 
     @property
     def keeps_repairs(self) -> bool:
@@ -89,7 +89,7 @@ class Request(t.NamedTuple):
     @property
     def for_members(self) -> Request:
         """The request as it affects the members. A recovery has its own rules for the voters that are gone."""
-        return self._replace(gone=()) if self.task == "recover" else self
+        return self._replace(gone=()) if self.traits.recovers else self
 
     def with_variables(self, **values: object) -> Request:
         """Return the request with these settings, each in its own field if it has one."""

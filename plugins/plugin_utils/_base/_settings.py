@@ -19,11 +19,6 @@ from . import _booleans, _name_matching, _text
 from ._name_matching import NameMatcher
 
 OptionType = t.Literal["str", "path", "int", "float", "bool", "list", "dict", "raw"]
-# The playbooks that each do one task, and end with its result.
-Task = t.Literal["setup", "update", "restart", "uninstall"]
-TASKS: tuple[Task, ...] = t.get_args(Task)
-# These also change the Mac on which they run.
-MAC_TASKS: tuple[Task, ...] = ("restart", "update", "setup")
 # One role, or {minimum video memory in GB: role}.
 GpuRole = str | dict[str | float, str]
 

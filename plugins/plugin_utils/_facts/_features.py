@@ -34,7 +34,12 @@ EARLIER = Features(*(not value for value in TODAY))
 
 def of(observation: Observation) -> Features:
     """Return the features of the code that a node has. A node without code has the earlier ones."""
-    return TODAY if observation["orchestrator"]["has_access_policy"] else EARLIER
+    return of_code(observation["orchestrator"])
+
+
+def of_code(code: t.Mapping[str, object]) -> Features:
+    """Return the features of code that a node has described: its own, or the commit of an update."""
+    return TODAY if code["has_access_policy"] else EARLIER
 
 
 def of_cluster(observations: _facts.Observations) -> Features:

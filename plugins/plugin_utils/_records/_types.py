@@ -10,7 +10,7 @@ from ...module_utils._observation.schema import ProbeName
 from .._base._changes import RunInfo
 from .._base._command import RequiredStep
 from .._base._request import StoredRequest
-from .._base._settings import Task
+from .._base._tasks import Goal, Playbook
 from .._diagnosis._activity import Activity
 from .._diagnosis._types import GpuCount, NodeVitals
 from .._facts._status import HealthStatus
@@ -82,8 +82,6 @@ class ClusterSnapshot(t.TypedDict):
     findings: list[ReportedFinding]
 
 
-# What a request can ask for besides a repair.
-Goal = t.Literal["update", "restart", "protect", "rollback", "uninstall"]
 SetupStep = t.Literal["chat", "schedule"]
 RemainingReason = t.Literal["jobs", "held", "maintenance", "skipped", "unknown", "failed"]
 
@@ -132,7 +130,7 @@ class OpenTask(t.TypedDict):
 class _RequestBefore2(t.TypedDict):
     """Reports before 2.0.0 have these keys instead of `request`."""
 
-    task: t.NotRequired[t.Annotated[Task, "before 2.0.0"]]
+    task: t.NotRequired[t.Annotated[Playbook, "before 2.0.0"]]
     protects: t.NotRequired[t.Annotated[bool, "before 2.0.0"]]
     recovers: t.NotRequired[t.Annotated[bool, "before 2.0.0"]]
     rotates: t.NotRequired[t.Annotated[bool, "before 2.0.0"]]

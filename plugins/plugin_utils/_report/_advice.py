@@ -8,7 +8,6 @@ import typing as t
 from .._base import _text
 from .._base._command import NO_COMMAND, Command, PlaybookCommand
 from .._base._request import Request, option
-from .._base._settings import TASKS
 from .._records._types import Report, ReportedRun
 from . import _request, _result
 from ._report import CLUSTER, FindingGroup
@@ -59,7 +58,7 @@ def command_for(group: FindingGroup, report: Report) -> Command:
 def undo_command(run: ReportedRun) -> str | None:
     """Return the command that undoes a run and the earlier runs of the same update, if there is anything to undo."""
     has_changes = run.get("lasting") or run.get("hosts_file") or run.get("first_run") or run.get("previous_code")
-    if not has_changes or run["check_mode"] or run["rollback"]:
+    if not has_changes or run["check_mode"] or _request.of(run).rolls_back:
         return None
     return for_same_cluster(PlaybookCommand(_request.undo(run)), run)
 
@@ -88,7 +87,7 @@ def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     if not isinstance(step.command, PlaybookCommand):
         return step
     request = step.command.request
-    if request.task not in (*TASKS, "stabilize", "rollback"):
+    if not request.traits.changes_nodes or request.traits.recovers or request.traits.only_protects:
         return step
     policy = request.busy or report["run"].get("stored_busy") or "keep_trainings"
     nodes = _selfplay_in_the_way(request, report) if policy != "restart" else []
@@ -108,9 +107,10 @@ def _selfplay_in_the_way(request: Request, report: Report) -> list[str]:
     nodes = report["run"].get("selfplay", [])
     if request.nodes and report["after"]["nodes"].keys() >= set(request.nodes):
         nodes = [name for name in nodes if name in request.nodes]
-    if request.task not in ("stabilize", "setup") or "orchestrator_disable_rivals" in dict(request.variables):
+    is_repair = request.traits.installs and request.traits.changes_nodes
+    if not is_repair or "orchestrator_disable_rivals" in dict(request.variables):
         return nodes
-    if request.task == "setup":
+    if request.traits.sets_up:
         states = report["after"]["nodes"]
         return [name for name in nodes if name in report["work"]["restart"] or not states[name].get("under_keeper")]
     return [name for name in nodes if name in report["work"]["restart"] or name == request.leader]
@@ -121,7 +121,7 @@ def _is_repetition(step: NextStep, report: Report) -> bool:
     run = report["run"]
     has_progressed = run.get("lasting") or report["after"]["connected"] > report["before"]["connected"]
     has_continued = "waited" in run and report["changes"]
-    has_undone = run["rollback"] and report["changes"] and not report["stopped"]
+    has_undone = _request.of(run).rolls_back and report["changes"] and not report["stopped"]
     if step.waits or run["check_mode"] or has_progressed or has_continued or has_undone:
         return False
     remainder = _request.remainder(run)

@@ -13,7 +13,6 @@ from ...module_utils._ringrift.layout import WEBHOOK_URL_FILE
 from .._base import _command, _text
 from .._base._command import PlaybookCommand
 from .._base._request import Request
-from .._base._settings import TASKS
 from .._findings._catalogue import DIAGNOSE, RESTART_NODE, SETUP, STABILIZE
 from .._records._types import Report, SetupStep
 from . import _advice, _request
@@ -130,7 +129,7 @@ _WAITING = (
     # Only a task can wait for hours, and a worker with a full queue is never idle without that.
     Step(
         lambda end: (
-            end.request.task not in TASKS
+            not end.request.traits.has_long_wait
             and any(
                 end.waiting and set(end.waiting) <= set(group["nodes"])
                 for group in end.findings.of_causes("SEED_RETIRED.dialled")
@@ -143,7 +142,7 @@ _WAITING = (
         ),
     ),
     Step(
-        lambda end: end.waiting and end.request.task not in TASKS,
+        lambda end: end.waiting and not end.request.traits.has_long_wait,
         lambda end: end.again(f"Run this again when the jobs on {_names(end.busy or end.waiting)} have finished", True),
     ),
     Step(
@@ -210,7 +209,7 @@ _AFTER_SUCCESS = (
         lambda end: end.missing and not end.missing_macs and (end.request.nodes or not end.request.only_diagnoses),
         lambda _: NextStep("Check the other nodes", DIAGNOSE),
     ),
-    Step(lambda end: end.request.task == "uninstall" and not end.run["check_mode"], lambda _: _NOTHING),
+    Step(lambda end: end.request.traits.uninstalls and not end.run["check_mode"], lambda _: _NOTHING),
     Step(
         lambda end: end.outdated_leader and isinstance(end.outdated_leader[0]["first"], PlaybookCommand),
         lambda end: NextStep(
@@ -241,7 +240,7 @@ _AFTER_PROBLEMS = (
     _about(lambda end: end.missing_voters),
     Step(
         lambda end: (
-            end.request.task == "protect"
+            end.request.traits.only_protects
             and end.findings.protected_by_run
             and not (end.findings.protected_in_place or end.findings.severe)
         ),
@@ -253,7 +252,7 @@ _AFTER_PROBLEMS = (
         lambda end: end.preview_again("Fix the problems above, then check again"),
     ),
     Step(
-        lambda end: end.run["check_mode"] and end.request.task == "recover",
+        lambda end: end.run["check_mode"] and end.request.traits.recovers,
         lambda end: end.after_preview("If you accept what may be lost, run"),
     ),
     Step(lambda end: end.run.get("refused"), lambda end: end.again(_RETRY)),

@@ -11,21 +11,20 @@ import typing as t
 
 from ...module_utils._cluster.view import epoch_seconds
 from ...module_utils._observation.schema import Observation
-from .._base import _text
-from .._base._request import Playbook, Request
-from .._base._settings import TASKS
+from .._base import _tasks, _text
+from .._base._request import Request
 from .._diagnosis.leader import _revision
 from .._diagnosis.node import _protection
 from .._facts import _facts
 from .._records._types import OpenTask, Report, ReportedRun
 from . import _request, _verdict
 
-# These decide which code and files a node has, so the later one counts.
-_CHOOSE_FILES: tuple[Playbook, ...] = ("update", "rollback", "uninstall")
-_PROTECT: tuple[Playbook, ...] = ("setup", "protect")
-REMEMBERED = (*_CHOOSE_FILES, *_PROTECT, "restart")
-_ON_MACS: tuple[Playbook, ...] = ("update", "restart")
 KEPT_SECONDS = 7 * 86400.0
+
+
+def traits_of(task: OpenTask) -> _tasks.Traits:
+    """Return what an unfinished task does."""
+    return _tasks.traits(task["request"]["task"])
 
 
 def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTask | None:
@@ -34,11 +33,11 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
     nodes = []
     for name, obstacle in run["progress"]["remaining"].items():
         # A protection would skip the node again. Its finding UNPROTECTED has the step that helps.
-        is_futile = request.task in _PROTECT and obstacle["reason"] == "skipped"
-        if (name in managed or request.task in _ON_MACS) and not is_futile:
+        is_futile = request.traits.protects and obstacle["reason"] == "skipped"
+        if (name in managed or request.traits.renews_processes) and not is_futile:
             nodes.append(name)
     # Without a commit, the revision may not exist, or may be another one later.
-    if request.task not in REMEMBERED or not nodes or (request.task == "update" and not commit):
+    if not request.traits.goal or not nodes or (request.traits.updates and not commit):
         return None
     # The operator has agreed to these for the cluster as it was then.
     request = request._replace(
@@ -65,20 +64,20 @@ def after_later_run(task: OpenTask, run: ReportedRun, checked: t.Iterable[str], 
     """
     earlier, later, progress = Request.from_stored(task["request"]), _request.of(run), run["progress"]
     taken: set[str] = set()
-    if later.task == earlier.task or {later.task, earlier.task} <= set(_CHOOSE_FILES):
+    if later.task == earlier.task or (later.traits.chooses_files and earlier.traits.chooses_files):
         taken.update(progress["nodes"])
     # Each of these decides whether a node has the keeper. A protection does not make the repairs of a set-up.
-    if earlier.task in ("uninstall", "protect") and later.task in _PROTECT:
+    if (earlier.traits.uninstalls or earlier.traits.only_protects) and later.traits.protects:
         taken.update(progress["nodes"])
-    if earlier.task == later.task == "rollback" and earlier.run == later.run:
+    if earlier.traits.undoes_runs and later.traits.undoes_runs and earlier.run == later.run:
         # Its progress omits the nodes that have nothing to undo.
         taken.update(checked)
     taken = {name for name in taken if name in kept or name not in progress["remaining"]}
-    if later.task in (*TASKS, "rollback", "protect"):
+    if later.traits.goal:
         taken.update(run.get("lasting", ()))
     has_other_commit = progress.get("commit", task["commit"]) != task["commit"]
-    is_undone = earlier.task in ("update", *_PROTECT) and later.rolls_back and progress["nodes"]
-    if is_undone or (earlier.task == "update" and has_other_commit):
+    is_undone = (earlier.traits.updates or earlier.traits.protects) and later.rolls_back and progress["nodes"]
+    if is_undone or (earlier.traits.updates and has_other_commit):
         # The operator has turned away from the task.
         taken.update(task["nodes"])
     return with_nodes(task, [name for name in task["nodes"] if name not in taken])
@@ -92,10 +91,10 @@ def with_nodes(task: OpenTask, nodes: t.Sequence[str]) -> OpenTask:
 
 def trace(task: OpenTask, observation: Observation) -> str:
     """Return the part of a node's state that changes once the task has worked on it."""
-    written, kind = observation["written"], task["request"]["task"]
-    if kind == "update":
+    written, traits = observation["written"], traits_of(task)
+    if traits.updates:
         return str(observation["orchestrator"]["revision"] == task["commit"])
-    if kind == "restart":
+    if traits.restarts:
         return str(observation["running"]["pid"])
     return f"{written['generation']} {written['last_change'] and written['last_change']['run']}"
 
@@ -104,7 +103,7 @@ def is_obsolete(task: OpenTask, observations: _facts.Observations, sees_all_node
     """Return whether a task is too old, or is an update whose commit is no longer the newest one in the cluster."""
     if _age(task, checked_at) > KEPT_SECONDS:
         return True
-    if task["request"]["task"] != "update":
+    if not traits_of(task).updates:
         return False
     dates = {node["orchestrator"]["revision"]: node["orchestrator"]["revision_time"] for node in observations.values()}
     date = dates.pop(task["commit"], None)
@@ -116,7 +115,7 @@ def is_obsolete(task: OpenTask, observations: _facts.Observations, sees_all_node
 def to_offer(task: OpenTask, report: Report) -> OpenTask | None:
     """Return the part of an earlier task that a run could do now."""
     nodes, unchecked = report["after"]["nodes"], _verdict.coverage_of(report)["unchecked"]
-    if task["request"]["task"] != "update":
+    if not traits_of(task).updates:
         # A run could do nothing for a node in maintenance, or for one whose outage is muted.
         return task if any(unchecked.get(name, "limit") == "limit" for name in task["nodes"]) else None
     # Only a check that has compared both commits proves that a node has the older one. A Mac never moves back.
@@ -127,20 +126,20 @@ def to_offer(task: OpenTask, report: Report) -> OpenTask | None:
 
 def is_fulfilled(task: OpenTask, observation: Observation, checked_at: float) -> bool:
     """Return whether a node shows the result of a task, whoever has brought that about."""
-    software, kind = observation["orchestrator"], task["request"]["task"]
+    software, traits = observation["orchestrator"], traits_of(task)
     commits = {software["revision"], software["running_revision"] or software["revision"]}
-    if kind == "restart":
+    if traits.restarts:
         # The node's clock may differ from the controller's, so only ages are compared.
         started_at = observation["running"]["started_at"]
         return started_at is not None and observation["time"] - started_at < _age(task, checked_at)
-    if kind in _PROTECT:
+    if traits.protects:
         return bool(
-            _protection.is_protected(observation) and (kind == "protect" or observation["service"]["under_keeper"])
+            _protection.is_protected(observation) and (traits.only_protects or observation["service"]["under_keeper"])
         )
-    if kind == "update":
+    if traits.updates:
         runs = bool(_facts.orchestrator_processes(observation))
         return runs and commits == {task["commit"]} and not software["stale_files"]
-    if kind == "rollback":
+    if traits.undoes_runs:
         return bool(task["commit"]) and commits.isdisjoint((task["commit"], None))
     is_managed = observation["written"]["generation"] or observation["running"]["generation"]
     return not (is_managed or observation["disabled_watchdogs"] or "written" in observation["errors"])
@@ -148,7 +147,7 @@ def is_fulfilled(task: OpenTask, observation: Observation, checked_at: float) ->
 
 def is_fulfilled_on_mac(task: OpenTask, name: str, witness: Observation, checked_at: float) -> bool:
     """Return whether a Mac's orchestrator has shown the result of a task to the node that `witness` is from."""
-    if task["request"]["task"] == "update":
+    if traits_of(task).updates:
         view = witness["others"].get(name)
         commit = _revision.commit_in(view["version"]) if view else None
         return commit is not None and task["commit"].startswith(commit)

@@ -37,7 +37,7 @@ from .._records._types import (
     TrendPoint,
 )
 from .._topology import _reachability
-from . import _gpus, _history, _protection, _resolution, _result, _snapshot, _verdict
+from . import _gpus, _history, _protection, _request, _resolution, _result, _snapshot, _verdict
 from .record import _checks, _record
 
 # The placeholder for the node of a finding that is about the whole cluster.
@@ -172,7 +172,7 @@ def build(
     """
     last, run = after or before, complete_run(run)
     remaining = last["problems"]
-    if run["rollback"]:
+    if _request.of(run).rolls_back:
         # A rollback restores old problems too. Its only goal is that all nodes come back and quorum holds.
         is_as_expected = last["state"]["quorum"]["ok"] or _snapshot.had_embedded(before["findings"])
         remaining = [] if is_as_expected else ["quorum is not confirmed"]

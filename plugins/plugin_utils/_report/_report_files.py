@@ -146,7 +146,7 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
         written = [name for name, done in changes.items() if any(line.startswith(_WROTE_FILES) for line in done)]
         past_run: ChangingRun = {
             "id": info["id"],
-            "rollback": bool(info.get("rollback")),
+            "rollback": _request.of(info).rolls_back,
             "nodes": nodes,
             "hosts_file": t.cast("HostsFileBackup | None", info.get("hosts_file")),
             "kind": _kind_of(info),
@@ -193,7 +193,7 @@ def _kind_of(run: ReportedRun) -> str:
     request = _request.of(run)
     kinds = {
         "change of leader": request.leader,
-        request.task: request.task in ("protect", "recover"),
+        request.task: request.traits.only_protects or request.traits.recovers,
         f"retirement of {','.join(request.gone)}": request.gone,
     }
     return next((kind for kind, applies in kinds.items() if applies), run.get("kind", "stabilize"))
@@ -233,7 +233,7 @@ def _expire_repeats(directory: str, report: Report) -> None:
                 shutil.rmtree(folder)
     history["repeats"] = [name for name in history["repeats"] if name >= cutoff]
     has_news = any(finding["new"] and _history.is_severe(finding) for finding in report["after"]["findings"])
-    if run["diagnose_only"] and len(history["runs"]) > 1 and not has_news:
+    if _request.of(run).only_diagnoses and len(history["runs"]) > 1 and not has_news:
         history["repeats"].append(run["id"])
 
 

@@ -6,13 +6,12 @@
 import posixpath
 import shlex
 
-from .._base import _text
-from .._base._request import COMMAND_PREFIX, PLAYBOOKS, Playbook, Request
+from .._base import _tasks, _text
+from .._base._request import COMMAND_PREFIX, Playbook, Request
 from .._records._types import PreviousCode, ReportedRun
 
 # `next` offers a wait of this length. RingRift kills a training after four hours, but another one may overlap it.
 LONG_WAIT = "6h"
-READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "plan", "status")
 
 
 def of(run: ReportedRun) -> Request:
@@ -57,12 +56,12 @@ def remainder(run: ReportedRun) -> Request:
         request = request._replace(nodes=names) if names else without_restart(request)
     if "commit" in progress:
         request = request._replace(revision=short(progress["commit"]))
-    return request._replace(run=run["undoes"]) if request.task == "rollback" and run.get("undoes") else request
+    return request._replace(run=run["undoes"]) if request.traits.undoes_runs and run.get("undoes") else request
 
 
 def without_restart(request: Request) -> Request:
     """Return the request without a restart of healthy nodes."""
-    return request._replace(task="stabilize") if request.task == "restart" else request
+    return request._replace(task="stabilize") if request.traits.restarts else request
 
 
 def undo(run: ReportedRun) -> Request:
@@ -87,7 +86,7 @@ def respelled(text: str, folder: str | None) -> str:
     """Return a text whose commands name each playbook by its path in `folder`, unless that is None."""
     if folder is None:
         return text
-    for name in (*PLAYBOOKS, "bundle", "pause", "status"):
+    for name in _tasks.TASKS:
         path = shlex.quote(posixpath.join(folder, f"{name}.yml"))
         text = text.replace(f"{COMMAND_PREFIX}{name}", f"ansible-playbook {path}")
     return text

@@ -4,7 +4,6 @@
 """Decide whether a run has fulfilled its request. That is not the verdict, which is about the cluster. Pure."""
 
 from .._base import _text
-from .._base._settings import TASKS
 from .._records._types import Goal, Progress, RemainingReason, Report, ResultStatus
 from . import _request, _snapshot
 
@@ -26,19 +25,19 @@ def status(report: Report) -> ResultStatus:
         return "refused"
     if run.get("failed") or _snapshot.checked_none(report["after"]):
         return "failed"
-    if run["diagnose_only"] or run["check_mode"]:
-        return "checked" if run["diagnose_only"] else "preview"
+    if _request.of(run).only_diagnoses or run["check_mode"]:
+        return "checked" if _request.of(run).only_diagnoses else "preview"
     request, after = _request.of(run), report["after"]
-    task, switched_off = request.task, dict(request.variables).get("p2p_switched_off")
+    traits, switched_off = request.traits, dict(request.variables).get("p2p_switched_off")
     has_remaining = any(name != switched_off for name in remaining(report))
     # A task also repairs its nodes, but only `setup` is asked to. So does a change of leader, which leaves the former
     # leader's machine as it is.
     leaders = [name for name, node in after["nodes"].items() if node.get("acts_as_leader")]
     has_new_leader = after["leader_agreed"] and [request.leader] == [after["leader"]] == leaders
-    includes_repair = task == "setup" or not (task in TASKS or has_new_leader)
+    includes_repair = traits.sets_up or not (traits.needs_only_goal or has_new_leader)
     # A removal may bring back a fault that no check could foresee.
     has_lost_leader = report["before"]["leader_agreed"] and not report["after"]["leader_agreed"]
-    if task == "uninstall" and has_lost_leader and not _snapshot.had_embedded(report["before"]["findings"]):
+    if traits.uninstalls and has_lost_leader and not _snapshot.had_embedded(report["before"]["findings"]):
         return "unfinished"
     return "unfinished" if has_remaining or (includes_repair and not report["reached"]) else "done"
 
@@ -54,16 +53,16 @@ def sentence(report: Report) -> str:
     run, outcome = report["run"], status(report)
     if outcome == "refused":
         return "Nothing was changed."
-    if run["diagnose_only"]:
+    if _request.of(run).only_diagnoses:
         return ""
     if run["check_mode"]:
         return "The run could not complete." if outcome == "failed" else "This was a preview, so nothing was changed."
     request, progress = _request.of(run), run.get("progress")
     goal = progress["goals"][0] if progress and progress["goals"] else None
-    subject = "The set-up" if request.task == "setup" else _NOUNS[goal] if goal else "The repair"
+    subject = "The set-up" if request.traits.sets_up else _NOUNS[goal] if goal else "The repair"
     subject = "The change of leader" if request.leader else subject
     if outcome == "done" and not report["changes"] and goal in (None, "rollback"):
-        return "There was nothing to roll back." if run["rollback"] else "The run had nothing to do."
+        return "There was nothing to roll back." if _request.of(run).rolls_back else "The run had nothing to do."
     state = {"done": "is done", "failed": "has failed"}.get(outcome, "is not finished")
     count = _count(goal, progress) if progress and goal and not request.leader else ""
     if progress and "version" in progress and outcome == "done":

@@ -8,7 +8,6 @@ import typing as t
 from .._base import _command, _providers
 from .._base._command import PlaybookCommand
 from .._base._request import Playbook, Request
-from .._base._settings import TASKS
 from .._findings._catalogue import SEVERE, prevents_joining
 from .._records._types import OpenTask, RemainingReason, Report
 from . import _advice, _causes, _open_tasks, _request, _result, _verdict
@@ -33,7 +32,7 @@ class RunEnd:
         self.only_looks = self.request.only_diagnoses or run["check_mode"]
         self.has_worked = not (self.only_looks or self.request.rolls_back)
         self.is_preview = run["check_mode"] and not (
-            self.request.only_diagnoses or self.request.task == "recover" or run.get("refused")
+            self.request.only_diagnoses or self.request.traits.recovers or run.get("refused")
         )
         self.has_stopped_without_changes = bool(report["stopped"]) and not report["changes"]
         self.has_found_repairs = self.only_looks and self.findings.has_work and bool(self.findings.repairable)
@@ -87,7 +86,7 @@ class RunEnd:
     @property
     def busy_beyond_wait(self) -> tuple[str, ...]:
         """The nodes that are still busy after a whole long wait, and whose keeper holds their jobs."""
-        has_waited = "waited" in self.run and not self.run["wait_stopped"] and self.request.task != "uninstall"
+        has_waited = "waited" in self.run and not self.run["wait_stopped"] and not self.request.traits.uninstalls
         return tuple(name for name in self.busy if has_waited and self.after["nodes"][name].get("keeps_jobs"))
 
     @property
@@ -116,7 +115,7 @@ class RunEnd:
         broken = {
             name for group in self.findings.repairable if group["code"] != "UNPROTECTED" for name in group["nodes"]
         }
-        return [name for name in self.remaining("skipped") if name in broken and self.request.task == "protect"]
+        return [name for name in self.remaining("skipped") if name in broken and self.request.traits.only_protects]
 
     @property
     def _has_other_nodes(self) -> bool:
@@ -155,7 +154,7 @@ class RunEnd:
         findings, request = self.findings, self.request
         needs_edit = findings.outage or findings.is_split or request.leader or request.gone or self.run.get("refusal")
         # The Mac's restart brings the voters' file with it.
-        is_mac_restart = findings.second_mac and request.task == "restart" and not request.leader
+        is_mac_restart = findings.second_mac and request.traits.restarts and not request.leader
         older = findings.cause_behind("HOSTS_FILE_OLDER") if needs_edit and not is_mac_restart else None
         return older and (findings.second_mac or older)
 
@@ -231,7 +230,7 @@ class RunEnd:
     def on_all_nodes(self, why: str) -> NextStep:
         """Return the step that repeats the run without its limit, and restarts no healthy node."""
         request = _request.without_restart(_request.remainder(self.run))._replace(nodes=())
-        request = request if request.task in TASKS else request._replace(task="stabilize", survivors=())
+        request = request if request.traits.has_long_wait else request._replace(task="stabilize", survivors=())
         return NextStep(why, PlaybookCommand(request), continues=True)
 
     def protect(self, why: str) -> NextStep:

@@ -70,7 +70,8 @@ def report_lines(
     if run.get("refusal"):
         return [*_layout.paragraphs(_refusal_lines(report), width), *next_lines]
     # A repair that had nothing to do stays short.
-    is_brief = report["reached"] and not report["changes"] and not run["diagnose_only"]
+    traits = _request.of(run).traits
+    is_brief = report["reached"] and not report["changes"] and not traits.only_diagnoses
     blocks, minor = _causes.split(after, 1 if is_brief else _causes.MAX_BLOCKS)
     has_repaired = report["reached"] and bool(report["changes"]) and not run["check_mode"]
     remaining = []
@@ -79,17 +80,17 @@ def report_lines(
         remaining = _causes.remaining_lines(blocks, after, _headline.findings_lines(report), width)
         blocks, minor = [], []
     # A preview has printed its causes above its plan.
-    shows_causes = run["diagnose_only"] or not (run["check_mode"] and _report.has_work(report))
+    shows_causes = traits.only_diagnoses or not (run["check_mode"] and _report.has_work(report))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
-    has_table = run["diagnose_only"] and not _snapshot.checked_none(after)
+    has_table = traits.only_diagnoses and not _snapshot.checked_none(after)
     table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []
     # After a run without work, the result says so.
-    changes = [] if run["diagnose_only"] else _change_text.lines(report)
-    changes = changes or ([] if _result.status(report) == "done" or run["diagnose_only"] else ["nothing"])
-    omits_keeper = bool(causes) if run["diagnose_only"] else has_repaired and _request.of(run).task != "protect"
+    changes = [] if traits.only_diagnoses else _change_text.lines(report)
+    changes = changes or ([] if _result.status(report) == "done" or traits.only_diagnoses else ["nothing"])
+    omits_keeper = bool(causes) if traits.only_diagnoses else has_repaired and not traits.only_protects
     details = {
         "minor": _causes.minor_text(minor),
-        "24 h": _last_day.of_report(report) if run["diagnose_only"] else [],
+        "24 h": _last_day.of_report(report) if traits.only_diagnoses else [],
         "keeper": _protection.shortfall(after) if shows_causes and not omits_keeper else [],
         "planned" if run["check_mode"] and report["changes"] else "changed": changes,
         "waited": _waited_lines(run),
@@ -148,7 +149,7 @@ def _forecast(report: Report) -> list[str]:
     started = [name for name in work["down"] if name not in skipped]
     planned = [name for name in work["restart"] if name not in skipped]
     restarted = [name for name in planned if name not in started]
-    if report["run"].get("refused") or not (report["run"]["diagnose_only"] and planned):
+    if report["run"].get("refused") or not (_request.of(report["run"]).only_diagnoses and planned):
         return []
     steps = [f"{verb} {len(nodes)}" for verb, nodes in (("starts", started), ("restarts", restarted)) if nodes]
     broken = {
@@ -206,7 +207,7 @@ def _unexplained(report: Report) -> list[str]:
         return [line for line in report["problems"] if line in stopped]
     explained = {finding.get("problem") for finding in after["findings"]}
     lines = [line for line in report["problems"] if line in stopped or line not in explained]
-    if report["run"]["diagnose_only"] and not report["run"].get("refused"):
+    if _request.of(report["run"]).only_diagnoses and not report["run"].get("refused"):
         lines += [f"{name} is skipped: {reason}" for name, reasons in _skipped(after).items() for reason in reasons]
     return lines
 

@@ -12,12 +12,10 @@ import typing as t
 
 from ...module_utils._cluster.lease import identity
 from ...module_utils._node import files, formats
-from .._base._settings import TASKS
 from .record import _last_day, _record
 
 FORMAT = 1
 PREFIX = ".unfinished-"
-PLAYBOOKS = ("protect", "recover", "rollback", "stabilize", *TASKS)
 
 
 def process_identity(pid: int) -> list[object]:

@@ -98,7 +98,7 @@ class RunState:
         # Until the stage `begin` has built the request, this is a plain repair.
         self.request = Request.from_stored((variables.get("p2p_begun") or {}).get("request") or {})
         self.only_diagnoses, self.rolls_back = self.request.only_diagnoses, self.request.rolls_back
-        self.recovers = self.request.task == "recover"
+        self.recovers = self.request.traits.recovers
         self.is_check_mode = bool(variables.get("ansible_check_mode"))
         self.controller_lease: LeaseResult = variables.get("p2p_lease_taken") or {}
         self.voter_leases: list[LeaseResult] = self._loop_results("p2p_leases")

@@ -34,7 +34,7 @@ from ansible.utils.display import Display
 from ansible_collections.ringrift.p2p.plugins.action import node_info, restart_lease
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_action
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._settings import TASKS
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._tasks import traits
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedulers
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_mac
@@ -170,7 +170,7 @@ class Run:
         self.hosts = [name for name in NODES if name in (command.limit or NODES)]
         self.reports = cluster.folder / "reports"
         common = {**SETTINGS, "p2p_hosts_file": str(cluster.hosts_file), "p2p_path": FOLDER, "p2p_port": 8770}
-        if command.playbook in TASKS:
+        if traits(command.playbook).has_long_wait:
             del common["p2p_busy_wait"]
         settings_file = cluster.folder / "group_vars" / "p2p.yml"
         common.update(parse_yaml(settings_file.read_text()) or {} if settings_file.exists() else {})

@@ -27,8 +27,8 @@ def edits(state: RunState, run_plan: RunPlan) -> list[Edit]:
     """Return the edits of a set-up or a removal that includes this Mac."""
     request = state.request
     is_paused = any(finding["code"] == "PAUSED" for finding in run_plan["before"]["findings"])
-    is_setup = request.task == "setup" and "kept_engines" in run_plan
-    if is_paused or run_plan.get("refusals") or not (is_setup or request.task == "uninstall"):
+    is_setup = request.traits.sets_up and "kept_engines" in run_plan
+    if is_paused or run_plan.get("refusals") or not (is_setup or request.traits.uninstalls):
         return []
     found = []
     for name in state.setup["heard"]:

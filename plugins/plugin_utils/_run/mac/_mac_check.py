@@ -6,7 +6,6 @@
 import contextlib
 
 from ..._base._command import command_of
-from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
 from ..._findings import _findings
 from ..._findings._findings import Finding
@@ -25,13 +24,13 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
     Nobody watches the runs that a long wait for jobs starts. They only restart it if updated workers would be idle.
     """
     first_plan = state.plan if is_final else run_plan
-    is_task = state.request.task in MAC_TASKS or _requests_leader(state)
-    if state.request.task == "rollback":
+    is_task = state.request.traits.changes_mac or _requests_leader(state)
+    if state.request.traits.undoes_runs:
         is_task = bool(_mac_plan.restored_commits(first_plan))
     if _only_repairs(state) and not state.only_diagnoses:
         # An idle run does not spend time on the Mac.
         is_task = _mac_plan.may_need_repair(run_plan, first_plan) or _mac_plan.may_need_repair(run_plan, run_plan)
-    is_allowed = not state.continues or (state.request.task == "update" and "branch" in first_plan)
+    is_allowed = not state.continues or (state.request.traits.updates and "branch" in first_plan)
     # The Mac gets its first start between the passes.
     return is_task and is_allowed and "founding" not in run_plan and bool(state.setup["heard"])
 
@@ -45,8 +44,7 @@ def _only_repairs(state: RunState) -> bool:
 
 def _requests_leader(state: RunState) -> bool:
     """Return whether the run's request is a change of leader, which includes the Mac's part."""
-    is_other_task = state.request.task in ("setup", "update", "uninstall", "rollback", "recover")
-    return bool(state.request.leader) and not (is_other_task or state.continues)
+    return bool(state.request.leader) and state.request.traits.hands_over_mac and not state.continues
 
 
 def controller_mac(state: RunState, cluster: Cluster, limit: str) -> str | None:
@@ -75,7 +73,7 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
     first_plan = earlier.plan if earlier else run_plan
     commit, revision = _mac_plan.commit_of_nodes(survey, first_plan), _mac_plan.revision(survey, first_plan)
     required: list[str] = run_plan["update"]["required"] if "update" in run_plan else []
-    commit = "HEAD" if request.only_repairs else commit if request.task == "update" else None
+    commit = "HEAD" if request.only_repairs else commit if request.traits.updates else None
     states: dict[str, _local_mac.LocalMac | MacObstacle] = {}
     for name in request.selected:
         try:
@@ -84,7 +82,7 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
             is_checked = survey.leaders_version is not None or bool(
                 "update" in run_plan and run_plan["update"]["installs"]
             )
-            if commit and is_checked and state.request.task == "update":
+            if commit and is_checked and state.request.traits.updates:
                 states[name] = _mac_needs.with_needs(mac, host, commit, revision, first_plan)
         except _local_mac.Elsewhere as exc:
             # Unless the limit asks for this Mac, a finding says what to run there.
@@ -93,7 +91,7 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
                 states[name] = explain(name, str(exc))
         except OSError as exc:
             is_needed = request.only_repairs and name in survey.leaders and has_new_workers
-            if name in request.named or state.request.task == "update" or survey.mac_move or is_needed:
+            if name in request.named or state.request.traits.updates or survey.mac_move or is_needed:
                 states[name] = _mac_plan.obstacle(f"it could not be checked: {exc}")
     return _mac_plan.with_macs(run_plan, _mac_plan.plan(request, states, survey, run_plan, earlier), request, survey)
 
@@ -108,7 +106,7 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
         # `plan.yml` is a check, and plans nothing on a Mac.
         selected = [name for name in selected if name in saved_plan["nodes"]]
     return _mac_plan.MacRequest(
-        "update" if state.request.task == "rollback" else state.request.task,
+        "update" if state.request.traits.undoes_runs else state.request.task,
         selected,
         named=[name for name in selected if is_alone or (name in limit.split(",") and not only_repairs)],
         is_alone=is_alone,
@@ -117,7 +115,7 @@ def _request(survey: Survey, state: RunState, limit: str) -> _mac_plan.MacReques
             (item["revision"] for item in survey.inputs.updates.values() if state.request.revision), None
         ),
         only_repairs=only_repairs,
-        rolls_back=state.request.task == "rollback",
+        rolls_back=state.request.traits.undoes_runs,
     )
 
 

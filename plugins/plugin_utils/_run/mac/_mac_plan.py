@@ -13,10 +13,9 @@ import typing as t
 
 from ....module_utils._cluster import guard
 from ....module_utils._service import busy
-from ..._base import _text
+from ..._base import _tasks, _text
 from ..._base._command import NO_COMMAND, Command, required_step, step_before_repeat
 from ..._base._request import Playbook
-from ..._base._settings import MAC_TASKS
 from ..._diagnosis import _mac_commands
 from ..._facts import _facts, _features, _version_text
 from ..._findings import _catalogue
@@ -57,9 +56,14 @@ class MacRequest(t.NamedTuple):
     rolls_back: bool = False
 
     @property
+    def traits(self) -> _tasks.Traits:
+        """What the task does."""
+        return _tasks.TASKS[self.task]
+
+    @property
     def only_moves_leader(self) -> bool:
         """Whether the Mac only restarts if the requested change of leader gives it another role."""
-        return self.task not in MAC_TASKS and not self.only_repairs
+        return not (self.traits.changes_mac or self.only_repairs)
 
 
 class Earlier(t.NamedTuple):
@@ -208,9 +212,7 @@ class _Decision:
             repaired = {node for node, work in run_plan["nodes"].items() if work["reset_leader"]}
             successor = set(filter(None, [run_plan["successor"]]))
             self.others_lead = sorted((survey.leaders - repaired | successor) - {name})
-        self.commit = (
-            commit_of_nodes(survey, earlier.plan if earlier else run_plan) if request.task == "update" else None
-        )
+        self.commit = commit_of_nodes(survey, earlier.plan if earlier else run_plan) if request.traits.updates else None
         self.moves = survey.mac_move is not None and survey.mac_move.name == name
         self.hands_over = self._counterpart()
 
@@ -257,7 +259,7 @@ class _Decision:
         """Return the plan for the Mac that is the controller, or None if the request is not about it."""
         is_unused = mac.pid is None and self.leader != self.name and self.name not in self.request.named
         has_moved = self.earlier is not None and self.name in self.earlier.plan.get("macs", {})
-        if is_unused and self.request.task != "restart" and not self.moves:
+        if is_unused and not self.request.traits.restarts and not self.moves:
             return None
         if self.request.only_repairs:
             # A run with an older hosts file never changes who leads.
@@ -268,7 +270,7 @@ class _Decision:
         if self.request.rolls_back and not self._follows_rollback(mac):
             return None
         reason = self._reason(mac)
-        if not reason and (self.request.task == "setup" or self.request.only_repairs) and not has_moved:
+        if not reason and (self.request.traits.sets_up or self.request.only_repairs) and not has_moved:
             return None
         return self._plan(reason, mac, self._obstacle(mac) if reason else None)
 
@@ -284,10 +286,10 @@ class _Decision:
         """Return why the Mac has to restart, or an empty string."""
         if self.moves:
             return "so that it takes over" if self.leader == self.name else "so that it steps down"
-        if self.request.task == "restart" or self.request.only_moves_leader:
+        if self.request.traits.restarts or self.request.only_moves_leader:
             first = self.earlier.plan.get("macs", {}).get(self.name) if self.earlier else None
             return "" if first and mac.pid not in (None, first["pid"]) else "as requested"
-        if self.request.task == "update":
+        if self.request.traits.updates:
             has_commit = mac.checkout is not None and mac.checkout.position == "same"
             if not (has_commit and mac.runs_checkout):
                 return "so that it runs the nodes' code"
@@ -338,7 +340,7 @@ class _Decision:
         return obstacle(detail, advice, _mac_commands.restart(self.name))
 
     def _code_obstacle(self, mac: LocalMac) -> MacObstacle | None:
-        if self.request.task != "update":
+        if not self.request.traits.updates:
             return None
         if not (self.commit and mac.checkout):
             return obstacle("the nodes' commit is unknown")

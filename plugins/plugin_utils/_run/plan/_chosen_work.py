@@ -61,7 +61,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     skipped: SkippedNodes = {}
     refusals: list[_leader_change.Refusal] = []
     trial, unprotected = _pulled_commit.Trial(), _restarts_for_protection(survey, desired.nodes, diagnosis)
-    if survey.task != "protect":
+    if not survey.traits.only_protects:
         diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
         diagnosis = _with_forced_restarts(diagnosis, unprotected, desired.nodes)
@@ -142,7 +142,7 @@ def _to_change(diagnosis: Diagnosis) -> set[str]:
 
 def _with_keeper_replacements(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> tuple[Diagnosis, SkippedNodes]:
     """Add the restarts that replace keepers of earlier releases. Also return why some have to wait."""
-    if survey.task != "setup":
+    if not survey.traits.sets_up:
         return diagnosis, {}
     names, waiting = _protect.outdated_keepers({name: nodes[name] for name in survey.scope if name in nodes})
     skipped = {name: waiting[name] for name in waiting.keys() - _to_change(diagnosis)}
@@ -151,7 +151,7 @@ def _with_keeper_replacements(survey: Survey, nodes: Nodes, diagnosis: Diagnosis
 
 def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
     """Return the running nodes that the task `restart` is about."""
-    if survey.task != "restart" or survey.inputs.final:
+    if not survey.traits.restarts or survey.inputs.final:
         return []
     return [name for name in survey.scope if name in nodes and _facts.orchestrator_processes(nodes[name].observation)]
 
@@ -159,7 +159,7 @@ def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
 def _restarts_for_protection(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> list[str]:
     """Return the connected nodes on which the set-up only takes full effect with a new process."""
     connected = [name for name in diagnosis["state"]["connected_ids"] if name in survey.scope and name in nodes]
-    return [name for name in connected if survey.task == "setup" and _protect.lacks_new_process(nodes[name])]
+    return [name for name in connected if survey.traits.sets_up and _protect.lacks_new_process(nodes[name])]
 
 
 def _protected_meanwhile(
@@ -268,7 +268,7 @@ def _with_protection(
     delayed: t.Iterable[str],
 ) -> tuple[WorkPlan, SkippedNodes]:
     """Add the connected nodes that get the keeper without a restart. Also return why others can't."""
-    nodes, requested = desired.nodes, survey.task in ("setup", "protect")
+    nodes, requested = desired.nodes, survey.traits.protects
     restarting = {*work.restart, *diagnosis["work"]["restart"]}
     # A node that needs new files only gets the keeper with them, in a run that repairs it.
     unrepaired = set(diagnosis["work"]["configure"]).difference(work.configure)
@@ -306,7 +306,7 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
         if previews[name].get("previous") and not nodes[name].settings["restart"]:
             failed[name] = ["it needs a restart, which `--skip-tags restart` or `orchestrator_restart=false` forbids"]
     embedded = {name for name, observation in observations.items() if _facts.has_embedded(observation)}
-    for name in sorted(previews.keys() & nodes.keys()) if survey.is_uninstall else ():
+    for name in sorted(previews.keys() & nodes.keys()) if survey.traits.uninstalls else ():
         if not previews[name].get("previous") or name in embedded or _facts.has_deployed_code(observations[name]):
             continue
         if obstacle := _obstacle_to_removal(nodes[name], previews[name]):
@@ -326,10 +326,11 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     }
     previews = {name: preview for name, preview in previews.items() if name not in skipped}
     restored = _leader_rollback.restored_leadership(
-        previews, observations, survey.cluster, leaders, backup, survey.is_uninstall
+        previews, observations, survey.cluster, leaders, backup, survey.traits.uninstalls
     )
+    uninstalls = survey.traits.uninstalls
     second_leaders = {
-        name: _leader_rollback.edit_against_second_leader(name, previews[name], observations[name], survey.is_uninstall)
+        name: _leader_rollback.edit_against_second_leader(name, previews[name], observations[name], uninstalls)
         for name in restored.second_leaders
     }
     for name, cause in restored.second_leaders.items():

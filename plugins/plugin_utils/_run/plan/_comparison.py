@@ -20,7 +20,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
     """Return the findings. `refusals` has the reasons why the whole run is refused."""
     inputs, nodes, cluster = survey.inputs, desired.nodes, survey.cluster
     pauses = {name: item["pause"] for name, item in survey.observations.items() if name in cluster["voters"]}
-    protected = desired.protected_by_restart if survey.task == "setup" else ()
+    protected = desired.protected_by_restart if survey.traits.sets_up else ()
     targets: dict[str, NodeTarget] = {}
     for name, node in nodes.items():
         requested = _pending.requested_changes(node) + _requested_by_file(name, survey, desired)

@@ -54,7 +54,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredClust
     successor = _successor(survey, plan)
     for name in {*_voters_to_disable_raft(survey, plan, successor), *_new_nodes_without_raft(survey, plan)}:
         plan["nodes"][name]["without_raft"] = True
-    for name in _nodes_with_raft(survey) if survey.task == "setup" and plan["leader"] else ():
+    for name in _nodes_with_raft(survey) if survey.traits.sets_up and plan["leader"] else ():
         plan["nodes"][name]["closes_raft"] = True
     _complete_new_entries(survey, plan, settings_of)
 
@@ -80,7 +80,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredClust
         raise _inputs.RunError("\n".join(errors))
     for node in desired.nodes.values():
         if node.settings["disable_rivals"] is None:
-            node.settings["disable_rivals"] = survey.task == "setup" and node.has_keeper
+            node.settings["disable_rivals"] = survey.traits.sets_up and node.has_keeper
     unprotected = _protect.needing_restart(desired.nodes)
     keeps_voters = survey.is_rollback or inputs.recovering or bool(survey.older_file)
     return DesiredCluster(
@@ -89,7 +89,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredClust
         None if keeps_voters else _voter_change.requested_change(survey.cluster, survey.views, survey.observations),
         edits,
         _file_findings.manual_edit_findings(blocked, requested),
-        {**desired.nodes, **unprotected} if survey.task == "setup" else desired.nodes,
+        {**desired.nodes, **unprotected} if survey.traits.sets_up else desired.nodes,
         desired.refused,
         desired.not_installed,
         unprotected.keys(),
@@ -113,7 +113,7 @@ def _complete_new_entries(survey: Survey, plan: ClusterPlan, settings_of: Settin
 def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdate | None:
     """Return the update of a node's checkout, or the repair that lets a worker get work."""
     inputs, node = survey.inputs, survey.observations[name]
-    if survey.task == "update":
+    if survey.traits.updates:
         preview = inputs.observed[name].get("update_preview")
         update = _checkout_update.code_update(settings, node, inputs.updates, preview, survey.leaders_version)
         changes_files = update["revision"] != node["orchestrator"]["revision"] or node["orchestrator"]["stale_files"]
@@ -121,7 +121,7 @@ def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdat
     # A node that starts anyway gets it too, such as one that has just been installed.
     is_refused = survey.versioned_leader and takes_work(node, survey.cluster["hosts"][name])
     needs_text = is_refused or _failure_detector.is_down(node)
-    may_repair = not (survey.is_rollback or survey.repairs.is_partial or survey.task == "protect")
+    may_repair = not (survey.is_rollback or survey.repairs.is_partial or survey.traits.only_protects)
     return _checkout_update.alignment(node, survey.leaders_version) if needs_text and may_repair else None
 
 

@@ -73,7 +73,7 @@ def _selected_nodes(unfiltered: Survey, settings: Settings, settings_of: Setting
     """Return the nodes for a run that makes only some repairs, from what a run with all repairs would find."""
     desired = desired_cluster(unfiltered, settings_of)
     diagnosis = summarize(_comparison.diagnose(unfiltered, desired, ()))
-    if unfiltered.task == "protect":
+    if unfiltered.traits.only_protects:
         return _protect.healthy_nodes(unfiltered.scope, diagnosis)
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     return repairs.nodes(unfiltered.scope, diagnosis["findings"], desired.plan["edits"])
@@ -108,7 +108,7 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     run_plan["required_step"] = next(steps, fallback or trial_step)
     if chosen.trial.after_worker or chosen.trial.held:
         run_plan["trial"] = {"after_worker": list(chosen.trial.after_worker), "held": dict(chosen.trial.held)}
-    if facts.task == "update" and not facts.inputs.final:
+    if facts.traits.updates and not facts.inputs.final:
         run_plan["update"] = _update_check.plan(facts, desired.nodes, run_plan)
     refusals += [refusal.reason for refusal in unsafe]
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):

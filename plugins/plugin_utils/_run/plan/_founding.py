@@ -6,7 +6,6 @@
 from ....module_utils._observation.process import fingerprint
 from ..._base import _providers, _text
 from ..._base._command import required_step, step_before_repeat
-from ..._base._request import INSTALLING_TASKS
 from ..._facts import _facts
 from ..._findings import _catalogue
 from ..._records._run_types import Founding, MacStart, RunPlan
@@ -22,7 +21,7 @@ _CONTROLLER = "this machine"
 def is_due(survey: Survey, desired: DesiredCluster) -> bool:
     """Return whether the run has a new cluster before it. A node that had a checkout may only lack its volume."""
     has_lost = any(item.finding["cause_name"] in _installation.LOST for item in desired.not_installed.values())
-    is_request = survey.task in (*INSTALLING_TASKS, "diagnose") and not survey.inputs.only_macs
+    is_request = (survey.traits.installs or survey.traits.only_diagnoses) and not survey.inputs.only_macs
     return is_request and survey.is_new_cluster and not has_lost
 
 
@@ -54,7 +53,7 @@ def applied(run_plan: RunPlan, survey: Survey, desired: DesiredCluster) -> tuple
 def _with_first_agent(run_plan: RunPlan, survey: Survey, desired: DesiredCluster) -> tuple[RunPlan, list[str]]:
     """Let the set-up start a Mac without an agent, if the nodes prefer it and nobody leads."""
     mac = survey.inputs.controller.leader
-    is_wanted = survey.task == "setup" and (survey.inputs.only_macs or not survey.request.nodes)
+    is_wanted = survey.traits.sets_up and (survey.inputs.only_macs or not survey.request.nodes)
     if not (mac and is_wanted) or mac.has_agent or survey.leaders or survey.is_leader_edited or survey.older_file:
         return run_plan, []
     founding, problems = _founding(survey, desired), [(mac.name, text) for text in mac.obstacles]

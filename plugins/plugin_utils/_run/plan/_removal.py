@@ -22,7 +22,7 @@ def without_second_leaders(run_plan: RunPlan, request: Request) -> RunPlan:
     advice = " ".join(filter(None, edits.values()))
     advice = advice and f"{advice} After an edit of a unit, run `systemctl daemon-reload` there. Then run this again"
     advice = advice or f"Leave the files of {_text.join_names(list(edits), 3)}, so that the cluster keeps one leader"
-    if request.task != "uninstall":
+    if not request.traits.uninstalls:
         return {**run_plan, "required_step": run_plan["required_step"] or required_step(advice)}
     refusals = [
         f"{name} still needs the collection: {run_plan['refused'][name][0]}. {edit}" for name, edit in edits.items()

@@ -134,7 +134,7 @@ def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) 
         part["commits"] = {name: update["revision"] or "" for name, update in updates.items()}
     if fetch := _model_fetch.plan(survey, chosen.diagnosis):
         part["model_fetch"] = fetch
-    if survey.task in ("setup", "protect"):
+    if survey.traits.protects:
         part["keeps_healers"] = any(node.settings["remote_healers"] for node in chosen.nodes.values())
         part["kept_engines"] = _kept_engines(survey, chosen)
         part["without_healers"] = [

@@ -11,7 +11,7 @@ from ....module_utils._cluster import view as _cluster_view
 from ....module_utils._cluster.view import StabilityResult, View
 from ....module_utils._generation.restored_state import Retained
 from ....module_utils._observation.schema import HostsFile, Observation, RemoteRevision
-from ..._base import _changes, _providers, _text
+from ..._base import _changes, _providers, _tasks, _text
 from ..._base._request import Playbook, Request
 from ..._base._settings import Settings
 from ..._base._task_results import ConfigResult, InstallResult, ObserveResult
@@ -146,8 +146,12 @@ class Survey(t.NamedTuple):
     @property
     def task(self) -> Playbook:
         """Return the task for the managed nodes. With a Mac alone, they keep their code and their processes."""
-        task = self.request.task
-        return "stabilize" if self.inputs.only_macs and task in ("update", "restart") else task
+        return "stabilize" if self.inputs.only_macs and self.request.traits.renews_processes else self.request.task
+
+    @property
+    def traits(self) -> _tasks.Traits:
+        """Return what the task does on the managed nodes."""
+        return _tasks.TASKS[self.task]
 
     @property
     def versioned_leader(self) -> str | None:
@@ -173,14 +177,9 @@ class Survey(t.NamedTuple):
         return bool((view and view["answers"]) or (mac and mac.is_running))
 
     @property
-    def is_uninstall(self) -> bool:
-        """Return whether the run takes the collection off the nodes."""
-        return self.task == "uninstall"
-
-    @property
     def retained(self) -> list[Retained]:
         """Return what a rollback leaves as it is. While the voters have a newer hosts file, nothing writes it."""
-        return ["code", "hosts_file"] if self.is_uninstall else ["hosts_file"] if self.older_file else []
+        return ["code", "hosts_file"] if self.traits.uninstalls else ["hosts_file"] if self.older_file else []
 
     @property
     def is_rollback(self) -> bool:
@@ -221,7 +220,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     saved = inputs.saved
     older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
     # A Mac that returns after a failover has such a file, and its restart as the leader loses no edit.
-    if older_file and requested == inputs.controller_mac and inputs.request.task == "restart":
+    if older_file and requested == inputs.controller_mac and inputs.request.traits.restarts:
         older_file = [] if _differs_only_in_leader(text, source, observations) else older_file
     if older_file and not inputs.final and (gone.text != unedited or inputs.recovering or inputs.hosts_backup):
         refusals.append(OLDER_FILE)
@@ -253,7 +252,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     upgraded, checked = _upgraded_nodes(inputs, reached), {**inputs.others, **reached}
     # A new cluster gets the controller's code.
     code = None if any(map(_facts.has_code, checked.values())) else inputs.controller.code
-    cluster = _tailscale_only.applied(cluster, checked, members if code and code.has_access_policy else upgraded)
+    on_tailscale = members if code and code.has_access_policy else upgraded
+    cluster = _tailscale_only.applied(cluster, checked, on_tailscale)
     needs_version = upgraded or _features.of_cluster(reached).requires_same_version
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
     in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)
@@ -301,7 +301,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
 def _upgraded_nodes(inputs: EvaluationInputs, observations: _facts.Observations) -> list[str]:
     previews = filter(None, (result.get("update_preview") for result in inputs.observed.values()))
     commits = {remote["revision"] for remote in inputs.updates.values()}
-    if inputs.only_macs or not any(item["has_access_policy"] and item["revision"] in commits for item in previews):
+    targets = [_features.of_code(item) for item in previews if item["revision"] in commits]
+    if inputs.only_macs or _features.TODAY not in targets:
         return []
     return [
         name for name, node in observations.items() if _facts.has_code(node) and _features.of(node) != _features.TODAY
@@ -342,7 +343,7 @@ def _mac_move(
     if mac is None:
         return None
     if mac == inputs.request.leader:
-        restarts = mac not in leaders or inputs.request.task == "restart"
+        restarts = mac not in leaders or inputs.request.traits.restarts
         return _leader_change.MacMove(mac, takes_over=True) if restarts else None
     may_lead = mac in leaders or mac == _leader_change.cut_off_leader(observations, cluster, inputs.local_logs, ())
     return _leader_change.MacMove(mac, takes_over=False) if may_lead else None

@@ -127,7 +127,7 @@ def leader_refusals(
     )
     unchanged.update((name, f"runs skip {name} ({finding['code']})") for name, finding in survey.report_only.items())
     unchanged.update((name, f"{name} is in maintenance") for name in survey.in_maintenance)
-    selection = "protect does not restart" if survey.task == "protect" else "the tags exclude"
+    selection = "protect does not restart" if survey.traits.only_protects else "the tags exclude"
     for name in excluded:
         unchanged[name] = f"{selection if name in survey.inputs.observed else '--limit excludes'} {name}"
     is_edit = survey.file_changes["preferred_leader"] or survey.is_leader_edited

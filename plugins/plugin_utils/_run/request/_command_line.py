@@ -14,6 +14,7 @@ from ansible import context
 from ansible.parsing.splitter import parse_kv
 
 from ....module_utils._node import secrets
+from ..._base import _tasks
 from ..._report import _request
 from ._invocation import COLLECTION_PREFIX, playbook_names
 
@@ -45,7 +46,7 @@ def can_be_repeated() -> bool:
 
 def runs_changing_playbook() -> bool:
     """Return whether the command line names a playbook of this collection that changes the cluster."""
-    return any(name and name not in _request.READ_ONLY_PLAYBOOKS for name in playbook_names())
+    return any(name and not _tasks.traits(name).only_reads for name in playbook_names())
 
 
 def only_checks() -> bool:

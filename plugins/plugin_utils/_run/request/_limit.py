@@ -10,9 +10,8 @@ import typing as t
 
 from ansible.inventory.manager import split_host_pattern
 
-from ..._base import _text
+from ..._base import _tasks, _text
 from ..._base._name_matching import NameMatcher
-from ..._base._settings import MAC_TASKS
 from ..._findings import _catalogue
 
 # The hosts of each group of the inventory.
@@ -57,7 +56,7 @@ def errors(limit: str, groups: Groups, is_task: bool) -> list[str]:
 def is_task_on_macs(playbooks: t.Sequence[str | None], selected: t.Iterable[str], groups: Groups) -> bool:
     """Return whether a task that can change a Mac is limited to Macs. A second playbook would rely on that limit."""
     members = set(selected).difference(groups.get("p2p_excluded", ()))
-    is_task = len(playbooks) == 1 and playbooks[0] in MAC_TASKS
+    is_task = len(playbooks) == 1 and _tasks.traits(playbooks[0]).changes_mac
     return is_task and members.isdisjoint(groups.get("p2p", ())) and not members.isdisjoint(groups.get("mac", ()))
 
 

@@ -5,9 +5,9 @@
 
 from ansible.plugins.action import ActionBase
 
-from ..._base import _providers
+from ..._base import _providers, _tasks
 from ..._base._module_action import Variables
-from ..._base._request import PLAYBOOKS, Playbook, Request
+from ..._base._request import Playbook, Request
 from ..._base._settings import Settings
 from ..._desired import _role_options
 from ..._report import _request
@@ -17,7 +17,7 @@ from . import _command_line, _tags, _task_settings, _typed_variables
 def task_of(action: ActionBase) -> Playbook:
     """Return the task that the playbook has stated. A role in the operator's own play repairs."""
     stated = action._task.get_play().vars.get(_task_settings.VARIABLE)
-    return next((task for task in PLAYBOOKS if task == stated), "stabilize")
+    return next((task for task in _tasks.TASKS if task == stated), "stabilize")
 
 
 def build(task: Playbook, settings: Settings, task_vars: Variables) -> Request:
@@ -29,14 +29,14 @@ def build(task: Playbook, settings: Settings, task_vars: Variables) -> Request:
     )
     typed = typed_settings()[0]
     # A diagnosis only warns about these, but the repair that it offers would refuse them.
-    if task == "diagnose":
+    if request.traits.is_lenient:
         for name in _typed_variables.unread(task, typed):
             del typed[name]
     return request.with_variables(**typed)._replace(
         leader=settings["p2p_leader"] or "",
-        run=settings["p2p_run"] if task == "rollback" else "",
+        run=settings["p2p_run"] if request.traits.undoes_runs else "",
         gone=tuple(settings["p2p_gone"]),
-        survivors=tuple(settings["p2p_survivors"] if task == "recover" else ()),
+        survivors=tuple(settings["p2p_survivors"] if request.traits.recovers else ()),
     )
 
 

@@ -17,11 +17,11 @@ from ansible.utils.display import Display
 from ansible.utils.vars import load_extra_vars
 
 from ....module_utils._observation.schema import Observation
-from ..._base import _providers, _regular_file, _settings
+from ..._base import _providers, _regular_file, _settings, _tasks
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
 from ..._base._request import Playbook, Request
-from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings
+from ..._base._settings import OptionSpecs, RawVariables, Settings
 from ..._base._task_results import ObserveResult
 from ..._desired import _role_options
 from ..._diagnosis.leader import _unmanaged
@@ -31,7 +31,6 @@ from ..._monitoring import _alerts, _notify, _webhook
 from ..._records._run_types import RunPlan, RunSetup
 from ..._records._types import Report, SavedPlan
 from ..._report import _mutes, _plan_file, _report_files
-from ..._report._request import READ_ONLY_PLAYBOOKS
 from .._state import RunState
 from . import _command_line, _inputs, _invocation, _limit, _pause, _tags, _task_settings, _typed_variables
 
@@ -131,15 +130,15 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     run_settings["p2p_use_tags"] = _use_of_tags(action, task_vars, run_settings["p2p_use_tags"])
     repairs = _tags.chosen_repairs(*_tags.Tags.of(task_vars).for_repairs(run_settings["p2p_use_tags"]))
     run_settings = _task_settings.with_task(run_settings, task, _command_line.can_be_repeated())
-    if task == "restart" and not task_vars.get("ansible_limit"):
+    if _tasks.traits(task).restarts and not task_vars.get("ansible_limit"):
         errors.append(
             f"restart needs -l with the nodes to restart: `{_catalogue.RESTART_NODE.replace('NODE', '<node>')}`"
         )
     if repairs is not None:
         run_settings["p2p_tags"] = repairs
-        if task not in ("stabilize", "plan", "diagnose") or run_settings["p2p_leader"]:
+        if not _tasks.traits(task).takes_tags or run_settings["p2p_leader"]:
             errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
-    if task == "protect":
+    if _tasks.traits(task).only_protects:
         if run_settings["p2p_leader"]:
             errors.append("protect cannot change the leader. Run stabilize with p2p_leader.")
         if run_settings["p2p_gone"]:
@@ -157,10 +156,9 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
 
 def _changes_nodes(task: Playbook, task_vars: Variables) -> bool:
     """Return whether the run may change the files or the processes of nodes."""
-    harmless = {*READ_ONLY_PLAYBOOKS, "schedule", "pause", "resume", "fetch_hosts_file"}
-    playbooks = set(_invocation.playbook_names())
+    playbooks = _invocation.playbook_names() or [task]
     is_check = task_vars.get("ansible_check_mode") or Request(task).only_diagnoses
-    return not (is_check or (playbooks and playbooks <= harmless))
+    return not is_check and any(_tasks.traits(playbook).changes_nodes for playbook in playbooks)
 
 
 def _removed_options(
@@ -232,7 +230,7 @@ def _command_line_problems(
     options = {**_role_options.options("p2p"), **_node_options()}
     typed = {str(name): value for name, value in _command_line.typed_variables().items()}
     errors, warnings = _typed_variables.problems(playbooks, typed, options, variables_by_host, groups)
-    is_task = all(playbook in TASKS for playbook in playbooks)
+    is_task = all(_tasks.traits(playbook).has_long_wait for playbook in playbooks)
     return errors + _limit.errors(str(task_vars.get("ansible_limit") or ""), groups, is_task), warnings
 
 

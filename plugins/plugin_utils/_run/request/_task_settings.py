@@ -4,8 +4,9 @@
 """Turn the request of a task's playbook, such as `update`, into the settings of a run. Pure."""
 
 from ....module_utils._service import busy
+from ..._base import _tasks
 from ..._base._request import Playbook
-from ..._base._settings import TASKS, Settings
+from ..._base._settings import Settings
 
 # The variable with which a playbook states its task.
 VARIABLE = "__p2p_task"
@@ -17,12 +18,12 @@ def with_task(settings: Settings, task: Playbook, can_wait_outside: bool) -> Set
     """Return the settings with what the task asks for. With `can_wait_outside`, a long wait for jobs holds no lease."""
     settings = settings.copy()
     if (
-        task in TASKS
+        _tasks.traits(task).has_long_wait
         and can_wait_outside
         and busy.waits(settings["p2p_busy"], settings["p2p_busy_wait"] - MAX_LEASED_WAIT)
     ):
         settings["long_wait"], settings["p2p_busy_wait"] = settings["p2p_busy_wait"], MAX_LEASED_WAIT
-    if task == "protect":
+    if _tasks.traits(task).only_protects:
         # It chooses no repair.
         settings["p2p_tags"] = []
     return settings

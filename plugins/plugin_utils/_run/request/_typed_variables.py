@@ -10,28 +10,14 @@ warns about a setting that it does not read.
 import re
 import typing as t
 
-from ..._base import _booleans, _settings
+from ..._base import _booleans, _settings, _tasks
 from ..._base._name_matching import NameMatcher
-from ..._base._request import INSTALLING_TASKS
 from ..._base._settings import OptionSpecs, RawVariables
 from ..._findings import _catalogue
 from . import _limit
 
-# These only warn about a setting without effect. `plan` refuses it, as the run that follows the plan would.
-_WARNING_PLAYBOOKS = ("bundle", "diagnose", "status")
 # The inventory sets these, and -e may override them.
 _INVENTORY_VARIABLES = ("p2p_hosts_file", "p2p_path", "p2p_port")
-_REPAIRS = ("stabilize", "plan", "diagnose", "setup", "update", "restart")
-# The settings that only some playbooks read. The first playbook is the one to suggest.
-_READ_BY = {
-    "p2p_run": ("rollback", "bundle"),
-    "p2p_mask_addresses": ("bundle",),
-    "p2p_survivors": ("recover",),
-    "p2p_pause_reason": ("pause",),
-    "p2p_check_interval": ("schedule",),
-    "p2p_leader": (*_REPAIRS, "protect", "rollback", "recover"),
-    "p2p_gone": (*_REPAIRS, "protect", "recover"),
-}
 # The options with which `stabilize` did a task before 2.0.0, and the playbook for it.
 _TASK_OPTIONS = {
     "orchestrator_update": _catalogue.UPDATE_ALL,
@@ -81,7 +67,7 @@ def problems(
     if others:
         return errors, []
     messages = list(unread(playbook, typed).values())
-    return (errors, messages) if playbook in _WARNING_PLAYBOOKS else (errors + messages, [])
+    return (errors, messages) if _tasks.traits(playbook).is_lenient else (errors + messages, [])
 
 
 def unread(playbook: str, typed: RawVariables) -> dict[str, str]:
@@ -154,14 +140,15 @@ def _unknown_names(
 
 
 def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[tuple[str, str]]:
-    for name, playbooks in _READ_BY.items():
-        if name in typed and playbook not in playbooks and not (_is_off(typed[name]) and str(typed[name]) != "0"):
+    for name, value in typed.items():
+        playbooks = [task for task, traits in _tasks.TASKS.items() if name in traits.settings]
+        if playbooks and playbook not in playbooks and not (_is_off(value) and str(value) != "0"):
             yield (name, f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
 
 
 def _revision_without_update(playbook: str, typed: RawVariables) -> t.Iterator[tuple[str, str]]:
     revision = typed.get("orchestrator_revision")
-    if revision and playbook not in ("update", *INSTALLING_TASKS):
+    if revision and not (_tasks.traits(playbook).updates or _tasks.traits(playbook).installs):
         command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision={revision}"
         yield ("orchestrator_revision", f"orchestrator_revision has no effect without an update. Run `{command}`.")
 

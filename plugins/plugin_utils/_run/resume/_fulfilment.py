@@ -9,7 +9,6 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _text
 from ..._base._command import PlaybookCommand, RequiredStep, required_step
 from ..._base._outcome import OutcomeStatus
-from ..._base._request import Playbook
 from ..._facts import _facts, _features, _services
 from ..._findings._catalogue import Code
 from ..._records._run_types import NodeCode
@@ -21,22 +20,13 @@ from ..mac import _mac_outcome
 from ..plan import _update_check, _update_runs, _waves
 from ..request import _inputs
 
-_GOALS: dict[Playbook, Goal] = {
-    "update": "update",
-    "restart": "restart",
-    "setup": "protect",
-    "protect": "protect",
-    "rollback": "rollback",
-    "uninstall": "uninstall",
-}
-
 
 def goals(state: RunState) -> list[Goal]:
     """Return what the operator has asked for besides a repair."""
     # With a Mac alone, the selected nodes only have their part in a change of leader.
     if state.only_restarts_macs and state.plan.get("selected"):
         return []
-    return [_GOALS[state.request.task]] if state.request.task in _GOALS else []
+    return [goal] if (goal := state.request.traits.goal) else []
 
 
 def progress(state: RunState) -> Progress:
@@ -55,7 +45,7 @@ def progress(state: RunState) -> Progress:
         observation, obstacle = check.observations.get(name), check.obstacle(name)
         if observation is None:
             remaining[name] = Remaining(reason="unknown", detail="it could not be checked")
-        elif state.request.task == "setup" and not obstacle and (fault := check.fault_of_member(name, observation)):
+        elif state.request.traits.sets_up and not obstacle and (fault := check.fault_of_member(name, observation)):
             remaining[name] = Remaining(reason="failed", detail=fault)
         elif requested and all(is_reached[goal](name, observation) for goal in requested):
             continue
@@ -132,7 +122,7 @@ def rest_of_update(state: RunState, past_runs: t.Sequence[ChangingRun]) -> Requi
 
 def notes(state: RunState) -> list[str]:
     """Return a sentence about the nodes that a protection has left under their own supervisors."""
-    findings = _LastCheck(state).diagnosis["findings"] if state.request.task == "protect" else []
+    findings = _LastCheck(state).diagnosis["findings"] if state.request.traits.only_protects else []
     names = {str(finding["node"]) for finding in findings if finding["cause_name"] == "RIVAL_MANAGER.supervisor"}
     if not names:
         return []

@@ -13,7 +13,7 @@ from ....module_utils._node.changes import Change, kinds_of
 from ..._base import _text
 from ..._base._command import RequiredStep
 from ..._records._types import Progress, Remaining, Report, ReportedRun, WaitedNode
-from ..._report import _result
+from ..._report import _request, _result
 from ..._report._report import changes_of
 from .._state import CONTINUES
 from .._types import NodeWait
@@ -123,7 +123,8 @@ def final_report(
         for name, done in part.items():
             changes.setdefault(name, []).extend(done)
     # The notes of a removal are about its remainder, and so outdated.
-    notes = [note for report in runs if not first["run"]["rollback"] for note in report["run"].get("notes", ())]
+    rolls_back = _request.of(first["run"]).rolls_back
+    notes = [note for report in runs if not rolls_back for note in report["run"].get("notes", ())]
     waited: dict[str, WaitedNode] = {
         name: {"free_after": None if (free_at := wait.get("free_at")) is None else round(free_at - began(first))}
         for name, wait in waits.items()

@@ -14,7 +14,7 @@ import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds
 from ....module_utils._node import files, formats
-from ..._base import _regular_file
+from ..._base import _regular_file, _tasks
 from ..._base._request import Request
 from ..._records._types import OpenTask, Report, ReportedRun
 from ..._report import _open_tasks, _report, _report_files, _request, _snapshot, _unfinished_runs
@@ -74,7 +74,7 @@ class TaskMemory:
     def after_run(self, report: Report) -> list[OpenTask]:
         """Store what remains after a run. Return the unfinished tasks, the newest first."""
         state, run = self.state, report["run"]
-        has_no_effect = run["diagnose_only"] or run["check_mode"] or run.get("refusal")
+        has_no_effect = _request.of(run).only_diagnoses or run["check_mode"] or run.get("refusal")
         is_blind = _snapshot.checked_none(report["after"]) and not report["changes"]
         with self._edited() as entries:
             entries[:] = [entry for entry in entries if entry["task"]["run"] != self.run_id]
@@ -188,7 +188,7 @@ def read(path: str) -> list[Entry] | None:
 def _checked(entry: t.Any) -> Entry:
     """Return a stored entry with the right types. Raises an error that `read` handles if that is impossible."""
     stored, request = entry["task"], Request.from_stored(entry["task"]["request"])
-    if request.task not in _open_tasks.REMEMBERED or not request.command_line():
+    if not _tasks.traits(request.task).goal or not request.command_line():
         raise ValueError(request.task)
     task = OpenTask(
         run=str(stored["run"]),
@@ -217,7 +217,7 @@ def _process(pid: int) -> str:
 
 
 def _brings(task: OpenTask, commit: str) -> bool:
-    return task["request"]["task"] == "update" and task["commit"] == commit
+    return _open_tasks.traits_of(task).updates and task["commit"] == commit
 
 
 def _has_failed_commit(report: Report) -> bool:
@@ -225,4 +225,4 @@ def _has_failed_commit(report: Report) -> bool:
     run = report["run"]
     has_failed_start = any(restart["outcome"] == "rolled back" for restart in report["restarts"])
     is_suspect = has_failed_start or run.get("required_step") or "waited" in run
-    return _request.of(run).task == "update" and bool(run.get("failed") and is_suspect)
+    return _request.of(run).traits.updates and bool(run.get("failed") and is_suspect)

@@ -10,7 +10,7 @@ import platform
 
 from ansible.errors import AnsibleActionFail
 
-from ..._base import _regular_file
+from ..._base import _regular_file, _tasks
 from ..._base._module_action import ActionResult, Variables
 from ..._base._request import Request
 from ..._monitoring import _schedule, _schedule_trial
@@ -45,7 +45,7 @@ class Begin(_task_context.RunAction):
         report = _report_files.newest_report(_report_files.directory_of(settings), run_id)
         try:
             text = _regular_file.read(source)
-            settings = _inputs.resolve_names(settings, text, source, task == "recover")
+            settings = _inputs.resolve_names(settings, text, source, _tasks.traits(task).recovers)
             settings = _variable_files.checked(
                 settings, task_vars, _inputs.read_cluster(text, source, settings)["hosts"]
             )
@@ -71,7 +71,7 @@ class Begin(_task_context.RunAction):
             },
         }
         _reports_directory.prepare(_report_files.directory_of(settings))
-        playbooks = [name for name in _invocation.playbook_names() if name and name in _unfinished_runs.PLAYBOOKS]
+        playbooks = [name for name in _invocation.playbook_names() if name and _tasks.traits(name).changes_nodes]
         if playbooks and not self._task.check_mode:
             _unfinished_runs.mark(_report_files.directory_of(settings), playbooks[0], os.getppid())
         return {"changed": False, "_ansible_verbose_override": True, **setup}

@@ -5,7 +5,7 @@
 
 from ansible.errors import AnsibleActionFail
 
-from ..._base import _settings
+from ..._base import _settings, _tasks
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
 from ..request import _command_line, _invocation, _limit, _stated_request, _task_context
@@ -34,7 +34,7 @@ class Preflight(_task_context.RunAction):
         reasons = _task_context.rendered_variable(self, RunState.load(task_vars), selected, "p2p_excluded_reason")
         sentence = _command_line.respelled(_limit.why_no_node(limit, {name: reasons.get(name) for name in selected}))
         errors = _limit.errors(limit, groups, is_task=False)
-        if errors or _stated_request.task_of(self) in _settings.TASKS:
+        if errors or _tasks.traits(_stated_request.task_of(self)).has_long_wait:
             raise AnsibleActionFail("\n".join([*errors, sentence]))
         _task_context.display.display(sentence)
         return {"changed": False, "ends_run": True}

@@ -25,7 +25,7 @@ class SetUpController(_task_context.RunAction):
         state = RunState.load(task_vars)
         if _finalize.refusal(state):
             return {"changed": False}
-        step = self._unschedule if state.request.task == "uninstall" else self._create_settings
+        step = self._unschedule if state.request.traits.uninstalls else self._create_settings
         result = step(state, task_vars)
         for edit in _agent_setup.edits(state, state.plan):
             try:

@@ -17,7 +17,16 @@ from ..._monitoring import _notify, _schedule_trial, _startup_alert
 from ..._monitoring._notify import NotificationOutcome
 from ..._records._run_types import RunPlan
 from ..._records._types import Report, ReportedRun, SavedPlan
-from ..._report import _evidence, _report, _report_files, _reports_directory, _result, _screen, _unfinished_runs
+from ..._report import (
+    _evidence,
+    _report,
+    _report_files,
+    _reports_directory,
+    _request,
+    _result,
+    _screen,
+    _unfinished_runs,
+)
 from .._state import RunState
 from ..mac import _mac_outcome
 from ..plan import _rollback, _update_check, _update_runs, _waves
@@ -95,7 +104,7 @@ class WriteReport(_task_context.ControllerAction):
         self, report: Report, message: NotificationOutcome | None, task_vars: Variables
     ) -> NotificationOutcome | None:
         """Ping the dead man's switch after a diagnosis of all nodes."""
-        is_check = report["run"]["diagnose_only"] and not (report["run"]["limit"] or self._task.check_mode)
+        is_check = _request.of(report["run"]).only_diagnoses and not (report["run"]["limit"] or self._task.check_mode)
         try:
             url = _task_context.heartbeat_url(self, task_vars) if is_check else None
         except ValueError as exc:
@@ -220,7 +229,7 @@ def _after_wait(state: RunState, memory: TaskMemory) -> tuple[Report, ActionResu
     settings, run_id = state.setup["settings"], state.setup["run"]["id"]
     directory, output = _report_files.directory_of(settings), _later_runs.diagnose()
     later = _report_files.reports_after(directory, run_id)
-    if not (later and later[-1]["run"]["diagnose_only"]):
+    if not (later and _request.of(later[-1]["run"]).only_diagnoses):
         raise AnsibleActionFail(f"The check after the wait has ended without a report: {output}")
     waits = {name: state.node(name).wait for name in state.awaited}
     progress, steps = _fulfilment.progress(state), state.steps_after_wait()
@@ -266,7 +275,7 @@ def _finished(report: Report, result: ActionResult, run_plan: RunPlan) -> Action
 def _reasons_to_fail(report: Report, run_plan: RunPlan) -> list[str]:
     """Return why the playbook exits with an error. A diagnosis and a preview succeed whatever they find."""
     run = report["run"]
-    if run["diagnose_only"] or run["check_mode"]:
+    if _request.of(run).only_diagnoses or run["check_mode"]:
         return report["problems"] if run_plan.get("failed") else []
     return [] if _result.status(report) == "done" else [_result.sentence(report), *report["problems"]]
 
