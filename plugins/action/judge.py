@@ -184,7 +184,7 @@ class _Check:
         inputs = self._common_inputs()._replace(
             previews=rollback.previews, hosts_backup=_regular_file.read(backup).decode("utf-8") if backup else None
         )
-        run_plan = self._evaluate(inputs)
+        run_plan = _update_check.concluded(self._evaluate(inputs))
         run_plan = _removal.without_second_leaders(run_plan, self.state.request)
         run_plan = _rollback.with_rollback(run_plan, rollback)
         if started and not run_plan.get("refusals"):

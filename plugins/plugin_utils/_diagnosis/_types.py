@@ -124,6 +124,7 @@ class NodeVitals(t.TypedDict):
     stopped: t.Annotated[bool, "whether a person or a script has stopped its service"]
     loops: t.NotRequired[t.Annotated[list[str], "the iteration and stage of each training loop, which `jobs` counts"]]
     unsaved: t.NotRequired[t.Annotated[list[str], "the loops' work folders whose latest files the controller lacks"]]
+    is_new: t.NotRequired[t.Annotated[bool, "no orchestrator has been set up to start on the machine"]]
 
 
 class NodeDiagnosis(_NodeDiagnosis, total=False):

@@ -265,6 +265,7 @@ def counts(snapshot: ClusterSnapshot, connected_before: int | None = None) -> st
     nodes += f" ({unknown} unknown)" if unknown else ""
     nodes += "" if connected_before is None else f" ({connected_before} before)"
     margin = {"ok": f"can lose {snapshot['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
+    margin = "not started" if _snapshot.has_never_started(snapshot) else margin
     if snapshot["leader_agreed"]:
         leader = f"leader {_text.one_line(snapshot['leader'])}"
     else:

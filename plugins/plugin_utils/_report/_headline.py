@@ -74,6 +74,8 @@ def _sentences(facts: t.Iterable[Fact]) -> list[str]:
 def _facts_of_cluster(snapshot: ClusterSnapshot) -> list[Fact]:
     if _snapshot.checked_none(snapshot):
         return [Fact(Rank.NOT_EVALUATED, _nothing_reached(snapshot))]
+    if _snapshot.has_never_started(snapshot):
+        return [Fact(Rank.DISCONNECTED, "The cluster has not been started yet."), *_finding_facts(snapshot)]
     facts = [*_quorum_facts(snapshot), *_node_facts(snapshot), *_finding_facts(snapshot)]
     if _only_dead_leader_is_unknown(snapshot):
         facts = [fact for fact in facts if fact.rank is not Rank.UNKNOWN_NODES]

@@ -51,3 +51,12 @@ def checked_none(snapshot: ClusterSnapshot) -> bool:
 def had_embedded(findings: t.Iterable[t.Mapping[str, object]]) -> bool:
     """Return whether a run began with the embedded orchestrator. Its quorum and its leader end with its removal."""
     return any(finding["code"] == "EMBEDDED_ORCHESTRATOR" for finding in findings)
+
+
+def has_never_started(snapshot: ClusterSnapshot) -> bool:
+    """Return whether all machines that were checked are new. One that has lost its checkout only looks like that."""
+    are_new = [node["vitals"].get("is_new") for node in snapshot["nodes"].values() if "vitals" in node]
+    has_lost = any(item["cause_name"] == "NO_ORCHESTRATOR.voter" for item in snapshot["findings"])
+    voters = [node for node in snapshot["nodes"].values() if node.get("voter") and "vitals" in node]
+    # Only an unmanaged leader may run before the others.
+    return bool(voters) and all(are_new) and snapshot["connected"] <= 1 and not has_lost

@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch import TOKEN_FILE
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _controller
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _preparation
-from ansible_collections.ringrift.p2p.tests.support import acts
+from ansible_collections.ringrift.p2p.tests.support import acts, partial
 from ansible_collections.ringrift.p2p.tests.support.stage_runs import REPAIR, REPLACED, Stages, judged, scene
 
 PROVIDERS = {"a": "vast", "b": "lambda", "c": "aws"}
@@ -76,3 +78,18 @@ def test_a_failed_step_ends_the_work_on_its_node_only(tmp_path):
     assert calls_on(calls, "a") == ["node_config", "stale_locks", "orchestrator_service"], done.stdout
     assert calls_on(calls, "b") == ["node_config"]
     assert calls_on(calls, "c") == ["node_config", "stale_locks"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("options", [(), ("--check",)], ids=["run", "preview"])
+def test_a_new_token_counts_as_used_before_it_is_sent(tmp_path, options):
+    token = tmp_path / "token"
+    _controller.create_token(str(token), "")
+    given = judged(["a"], ["a"], "a", configure=["a"])
+    given["p2p_judged"]["token_file"] = str(token)
+    given["p2p_judged"]["nodes"]["a"].update(secrets=[TOKEN_FILE], stale_locks=None)
+    given["p2p_observed"] = {"observation": partial.observation()}
+    lost = scene(node_config={"a": {"unreachable": True, "msg": "connection reset"}})
+    done, calls = Stages(tmp_path)(REPAIR, ["a"], lost, *options, **given)
+    assert calls_on(calls, "a") == ["node_config"], done.stdout
+    assert (tmp_path / "token.unused").exists() is bool(options)

@@ -181,8 +181,10 @@ def test_after_a_rollback_next_leads_a_mac_that_was_moved_by_hand_to_the_nodes_c
     assert outcome(operator.type(undo))[1].endswith(f"reset --keep {first[:7]}"), operator.transcript()
     assert mac.pid == pid
     mac.head = first
-    assert outcome(operator.type(f"{UPDATE} -l {MAC}")) == ("done", None), operator.transcript()
-    assert mac.commit == first
+    # Today's leader has to follow, so the undo has been refused.
+    line = f"{UPDATE} -l {MAC}" if operator.on(first) else undo
+    assert outcome(operator.type(line))[0] == "done", operator.transcript()
+    assert (mac.commit, operator.on(first)) == (first, list(operator.nodes))
 
 
 def keep_a_gpu_from_training(operator):

@@ -16,6 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.launch impo
     TOKEN_FILE,
     WORK_SWITCHES,
 )
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _mac_code
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import controller, machine
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
@@ -274,14 +275,40 @@ def test_the_undo_of_an_update_that_has_switched_raft_off_includes_the_voters(op
 
 
 @pytest.mark.parametrize("change", [{"has_edits": True}, {"moved_to": None}])
-def test_an_undo_leaves_a_mac_that_the_operator_has_touched(operator, change):
+def test_an_undo_that_the_mac_cannot_follow_changes_nothing_until_its_step_is_done(operator, change):
+    mac = operator.cluster.mac
+    first, commit = mac.head, operator.push()
+    undo = play(operator, "update.yml").undo
+    vars(mac).update(change)
+    run = operator.type(undo)
+    assert (status(run), mac.head, operator.on(commit)) == ("refused", commit, list(operator.nodes))
+    assert run.report["next"]["command"].startswith("git -C ")
+    assert "detach" not in run.report["next"]["command"]
+    assert "rollback" in " ".join(run.screen).partition("next ")[2]
+    mac.has_edits, mac.head = False, first if "moved_to" in change else commit
+    assert status(operator.type(undo)) == "done", operator.transcript()
+    assert (mac.commit, operator.on(first)) == (first, list(operator.nodes))
+
+
+def test_another_controller_cannot_undo_the_update_of_the_whole_cluster(operator):
     commit = operator.push()
-    run = play(operator, "update.yml")
-    vars(operator.cluster.mac).update(change)
-    undo = operator.type(run.undo)
-    assert (status(undo), operator.cluster.mac.head) == ("unfinished", commit)
-    assert undo.report["next"]["command"].startswith("git -C ")
-    assert "detach" not in undo.report["next"]["command"]
+    undo = play(operator, "update.yml").undo
+    operator.cluster.mac.plist.unlink()
+    assert (status(operator.type(undo)), operator.on(commit)) == ("refused", list(operator.nodes))
+
+
+def test_a_mac_that_has_pushed_the_commit_is_compared_with_the_code_that_it_runs(operator):
+    mac, compared = operator.cluster.mac, []
+    mac.head = operator.push()
+
+    def missing(_agent, commit, _requirements, running):
+        compared.append((commit, running))
+        return lacking("pip install aiohttp")
+
+    replacements = [*mac.replacements(), (_mac_code, "missing_packages", missing)]
+    mac.replacements = lambda: replacements
+    assert status(play(operator, "update.yml")) == "refused"
+    assert compared == [(mac.head, mac.commit[:9])]
 
 
 def test_the_update_to_todays_version_names_all_that_is_missing_at_once():

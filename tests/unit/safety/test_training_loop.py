@@ -195,3 +195,20 @@ def test_a_model_that_the_next_training_overwrites_is_fetched_or_reported(is_sch
         cluster.sleep(1800)
         assert ("MODEL_UNSAVED.lost" in causes(scene.play("diagnose"))) is not is_scheduled
         assert len(list(mac.home.rglob("recovered_*.pth"))) == is_scheduled
+
+
+def test_a_rollback_leaves_the_code_under_a_service_between_two_starts(scene, monkeypatch):
+    operator, name = scene.operator, scene.name
+    Mac(scene.cluster)
+    with scene.machine.entered():
+        scene.process.exit(0)
+    commit = operator.push()
+    undo = scene.play("update").undo
+    unit, manager = "ringrift-evaluator.service", scene.machine.service
+    command = f"{PYTHON} {CODE}/scripts/evaluator_worker.py"
+    Path(f"{scene.cluster.folder}/{name}/etc/systemd/system/{unit}").write_text(f"[Service]\nExecStart={command}\n")
+    pausing = f"Id={unit}\nLoadState=loaded\nActiveState=activating\nSubState=auto-restart\nExecStart={command}\n"
+    show = manager._show
+    monkeypatch.setattr(manager, "_show", lambda asked: pausing if asked == unit else show(asked))
+    run = operator.type(undo)
+    assert (run.report["result"]["status"], operator.on(commit)) == ("unfinished", [name]), operator.transcript()

@@ -48,6 +48,8 @@ def of(observation: Observation) -> NodeVitals:
         "last_restart": max(events, default=None),
         "stopped": _facts.was_stopped(observation),
     }
+    if not _facts.has_started(observation) and (_facts.is_fresh(observation) or not _facts.has_code(observation)):
+        vitals["is_new"] = True
     if loops := [_position(service["work"]) for service in services if service["work"]]:
         vitals["loops"] = loops
     if unsaved := [work["path"] for work in _services.unsaved(observation)]:

@@ -14,6 +14,7 @@ from ....module_utils._cluster import api, http
 from ....module_utils._cluster.view import Json, as_mapping
 from ....module_utils._node import command, secrets
 from ....module_utils._node.address import join_host_port
+from ....module_utils._release import checksums
 from ....module_utils._service.busy import HarmedWork
 from ....module_utils._starts import invocation
 from ..._base import _resolver
@@ -52,6 +53,8 @@ class Checkout(t.NamedTuple):
     # A remote has all its commits, and a run has made its last move.
     is_pushed: bool = False
     is_where_run_left_it: bool = False
+    # The two commits have other checksums of networks.
+    has_other_checksums: bool = False
 
     @property
     def may_go_back(self) -> bool:
@@ -76,6 +79,8 @@ class LocalMac(t.NamedTuple):
     # What else it lacks to run the commit, and the command that installs the packages among that.
     needs: t.Sequence[str] = ()
     install: str = ""
+    # Git's name for the commit with which its process has started. Without a process, that is the checkout's.
+    running_commit: str = "HEAD"
 
 
 def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
@@ -98,14 +103,16 @@ def observe(host: Host, commit: str | None, revision: str) -> LocalMac:
     ]
     pid, started_at = (own[0].pid, time.time() - own[0].seconds) if own else (None, None)
     checkout = read_checkout(agent.service_folder, commit, revision) if commit else None
+    running = _running_commit(agent, host["port"], checkout, started_at) if checkout and started_at else None
     return LocalMac(
         pid,
         _local_processes.jobs([pid] if pid else [], processes),
         strays,
-        bool(checkout and started_at and _runs_checkout(agent, host["port"], checkout, started_at)),
+        bool(checkout and running and checkout.head.startswith(running)),
         bool(started_at and _has_changed(hosts_file_of(agent), started_at)),
         checkout,
         _outdated_programs(checkout, [process for process in processes if process not in own]) if checkout else (),
+        running_commit=running or "HEAD",
     )
 
 
@@ -128,13 +135,12 @@ def _competes(options: invocation.OrchestratorOptions, host: Host) -> bool:
     return (options["port"] or command.DEFAULT_PORT) == host["port"]
 
 
-def _runs_checkout(agent: Agent, port: int, checkout: Checkout, started_at: float) -> bool:
-    """Return whether the process reports the checkout's commit. If it reports none, the date of the reflog decides."""
+def _running_commit(agent: Agent, port: int, checkout: Checkout, started_at: float) -> str:
+    """Return the commit that the process reports. If it reports none, the reflog has the one at its start."""
     described = as_mapping((request(agent, port, api.status) or {}).get("self"))
-    reported = re.fullmatch(r"(?:.*@)?([0-9a-f]{7,64})", str(described.get("version")))
-    if reported:
-        return checkout.head.startswith(reported[1])
-    return checkout.moved_at <= started_at
+    if reported := re.fullmatch(r"(?:.*@)?([0-9a-f]{7,64})", str(described.get("version"))):
+        return reported[1]
+    return checkout.head if checkout.moved_at <= started_at else f"HEAD@{{{int(started_at)}}}"
 
 
 def _has_changed(path: str, since: float) -> bool:
@@ -225,6 +231,7 @@ def read_checkout(folder: str, commit: str, revision: str) -> Checkout:
     head = git(folder, "rev-parse", "HEAD")
     is_branch = git(folder, "for-each-ref", f"refs/heads/{revision}", f"refs/remotes/*/{revision}")
     position: Position = "unknown"
+    is_ahead = False
     with contextlib.suppress(OSError):
         counts = git(folder, "rev-list", "--left-right", "--count", f"{head}...{commit}", "--")
         is_ahead, is_behind = (count != "0" for count in counts.split())
@@ -235,9 +242,10 @@ def read_checkout(folder: str, commit: str, revision: str) -> Checkout:
         head,
         git(folder, "branch", "--show-current"),
         revision if is_branch else DEFAULT_BRANCH,
-        bool(git(folder, "status", "--porcelain", "--untracked-files=no")),
+        bool(git(folder, "status", "--porcelain", "--untracked-files=no", "--", checksums.WITHOUT)),
         position,
         os.path.getmtime(reflog) if os.path.exists(reflog) else 0.0,
         not git(folder, "rev-list", "--max-count=1", "HEAD", "--not", "--remotes"),
         git(folder, "log", "-1", "--walk-reflogs", "--format=%gs", "HEAD").startswith(REFLOG_ACTION),
+        is_ahead and bool(git(folder, "diff", "--name-only", commit, head, "--", checksums.ONLY)),
     )

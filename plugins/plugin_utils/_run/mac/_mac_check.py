@@ -12,7 +12,7 @@ from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import MacObstacle, RunPlan
 from .._state import RunState
-from ..plan import _waves
+from ..plan import _commits, _waves
 from ..plan._survey import Survey
 from ..request import _invocation, _tags, _task_context
 from . import _local_mac, _mac_needs, _mac_plan
@@ -26,7 +26,7 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
     first_plan = state.plan if is_final else run_plan
     is_task = state.request.traits.changes_mac or _requests_leader(state)
     if state.request.traits.undoes_runs:
-        is_task = bool(_mac_plan.restored_commits(first_plan))
+        is_task = bool(_commits.restored(first_plan))
     if _only_repairs(state) and not state.only_diagnoses:
         # An idle run does not spend time on the Mac.
         is_task = _mac_plan.may_need_repair(run_plan, first_plan) or _mac_plan.may_need_repair(run_plan, run_plan)
@@ -71,7 +71,7 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
         run_plan = {**run_plan, "changes_workers": _mac_plan.changes_workers(survey, run_plan) and not has_read_file}
     has_new_workers = earlier.changes_workers if earlier else run_plan["changes_workers"]
     first_plan = earlier.plan if earlier else run_plan
-    commit, revision = _mac_plan.commit_of_nodes(survey, first_plan), _mac_plan.revision(survey, first_plan)
+    commit, revision = _commits.of_nodes(survey, first_plan), _mac_plan.revision(survey, first_plan)
     required: list[str] = run_plan["update"]["required"] if "update" in run_plan else []
     commit = "HEAD" if request.only_repairs else commit if request.traits.updates else None
     states: dict[str, _local_mac.LocalMac | MacObstacle] = {}
@@ -91,6 +91,7 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
                 states[name] = explain(name, str(exc))
         except OSError as exc:
             is_needed = request.only_repairs and name in survey.leaders and has_new_workers
+            is_needed = is_needed or name in required
             if name in request.named or state.request.traits.updates or survey.mac_move or is_needed:
                 states[name] = _mac_plan.obstacle(f"it could not be checked: {exc}")
     return _mac_plan.with_macs(run_plan, _mac_plan.plan(request, states, survey, run_plan, earlier), request, survey)
@@ -132,7 +133,7 @@ def _advised_mac(finding: Finding, run_plan: RunPlan) -> str | None:
 
 def with_checkout_advice(run_plan: RunPlan, survey: Survey) -> RunPlan:
     """Replace advice that this Mac would refuse, as after a rollback, with the step that has to come first."""
-    findings, commit = [], _mac_plan.commit_of_nodes(survey, run_plan)
+    findings, commit = [], _commits.of_nodes(survey, run_plan)
     for finding in run_plan["before"]["findings"]:
         found, name = None, _advised_mac(finding, run_plan)
         with contextlib.suppress(_local_mac.Elsewhere, OSError):

@@ -56,8 +56,8 @@ def download(folder: str, commit: str) -> None:
         git(folder, "fetch", "--quiet", "--dry-run")
 
 
-def missing_packages(agent: Agent, commit: str, requirements: t.Sequence[str]) -> MissingPackages | None:
-    """Return which packages a downloaded commit adds or changes that the agent's interpreter lacks."""
+def missing_packages(agent: Agent, commit: str, requirements: t.Sequence[str], running: str) -> MissingPackages | None:
+    """Return which packages a downloaded commit needs beyond the `running` one, and the agent's interpreter lacks."""
     if agent.program is None:
         return None
     search_path = os.pathsep.join([agent.environment.get("PATH", ""), LAUNCHD_PATH])
@@ -65,7 +65,7 @@ def missing_packages(agent: Agent, commit: str, requirements: t.Sequence[str]) -
     paths = installed.import_paths(agent.environment, agent.words, agent.folder, os.path.expanduser("~"))
     try:
         interpreter = shutil.which(program, path=search_path) or program
-        Repository(agent.service_folder).check_packages(commit, interpreter, requirements, paths, {})
+        Repository(agent.service_folder).check_packages(commit, interpreter, requirements, paths, {}, running)
     except MissingPackages as exc:
         return exc
     except ReleaseError as exc:

@@ -17,7 +17,7 @@ from ._local_mac import LocalMac
 
 def with_needs(mac: LocalMac, host: Host, commit: str, revision: str, run_plan: RunPlan) -> LocalMac:
     """Return the Mac's state with its needs. `run_plan` is that of the first check. Raises Elsewhere and OSError."""
-    if mac.checkout is None or mac.checkout.position == "same":
+    if mac.checkout is None or (mac.checkout.position == "same" and mac.runs_checkout):
         return mac
     agent = _local_mac.agent_of(host["name"])
     _mac_code.download(agent.service_folder, commit)
@@ -26,7 +26,7 @@ def with_needs(mac: LocalMac, host: Host, commit: str, revision: str, run_plan: 
         raise OSError(f"the remote of {checkout.folder} does not have the commit {commit[:7]}")
     is_upgrade = "update" in run_plan and run_plan["update"]["is_upgrade"]
     needs = list(_for_upgrade(agent, host)) if is_upgrade else []
-    missing = _mac_code.missing_packages(agent, commit, run_plan.get("requirements", []))
+    missing = _mac_code.missing_packages(agent, commit, run_plan.get("requirements", []), mac.running_commit)
     needs += [f"it lacks packages: {missing.unmet}"] if missing else []
     return mac._replace(checkout=checkout, needs=needs, install=missing.command if missing else "")
 

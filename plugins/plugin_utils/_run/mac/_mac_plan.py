@@ -7,21 +7,21 @@ Every check of a task decides anew. The first decision is the preview, the one a
 and the last one shows whether the request is fulfilled.
 """
 
-import collections
 import shlex
 import typing as t
 
 from ....module_utils._cluster import guard
+from ....module_utils._release import checksums
 from ....module_utils._service import busy
 from ..._base import _tasks, _text
-from ..._base._command import NO_COMMAND, Command, required_step, step_before_repeat
+from ..._base._command import NO_COMMAND, Command, PlaybookCommand, required_step, step_before_repeat
 from ..._base._request import Playbook
 from ..._diagnosis import _mac_commands
 from ..._facts import _facts, _features, _version_text
 from ..._findings import _catalogue
 from ..._records._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..._report import _job_text, _request
-from ..plan import _job_risks, _run_plan
+from ..plan import _commits, _job_risks, _run_plan
 from ..plan._survey import Survey
 from ..request import _inputs
 from ._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
@@ -84,24 +84,6 @@ def revision(survey: Survey, run_plan: RunPlan) -> str:
     if branch and branch != _version_text.DETACHED:
         return branch
     return next(iter(survey.inputs.updates), DEFAULT_BRANCH)
-
-
-def restored_commits(run_plan: RunPlan) -> dict[str, str]:
-    """Return the commit of each node whose checkout a rollback moves."""
-    targets = {name: work["back"] for name, work in run_plan["nodes"].items()}
-    return {name: target["revision"] for name, target in targets.items() if target and "revision" in target}
-
-
-def commit_of_nodes(survey: Survey, run_plan: RunPlan) -> str | None:
-    """Return the commit that the nodes get in an update, or else the one that most of them run afterwards."""
-    afterwards = filter(_facts.is_commit, {**_running_commits(survey), **restored_commits(run_plan)}.values())
-    commits = collections.Counter(filter(None, run_plan.get("commits", {}).values() or afterwards))
-    return max(sorted(commits), key=commits.__getitem__, default=None)
-
-
-def _running_commits(survey: Survey) -> dict[str, str | None]:
-    software = {name: node["orchestrator"] for name, node in survey.reached.items() if _facts.has_code(node)}
-    return {name: item["running_revision"] or item["revision"] for name, item in software.items()}
 
 
 def changes_workers(survey: Survey, run_plan: RunPlan) -> bool:
@@ -184,16 +166,17 @@ def checkout_obstacle(
             f"To give the nodes its commit, run `{_catalogue.UPDATE_ALL.with_variables(orchestrator_revision=head)}`. "
             f"To give {name} the nodes' code instead, run this, and then `{retry}`. The remote keeps its commits"
         )
-        return obstacle(
-            f"{where}, and has commits that they lack", advice, Command(f"{git} reset --keep {short}", "changes")
-        )
+        # Git does not touch a file whose entry in the index is already that of the commit.
+        keep = f"{git} reset -q {short} -- '{checksums.ONLY}' && " if checkout.has_other_checksums else ""
+        command = Command(f"{keep}{git} reset --keep {short}", "changes")
+        return obstacle(f"{where}, and has commits that they lack", advice, command)
     if not has_branch:
         current = f"the branch {checkout.branch}" if checkout.branch else "no branch"
         advice = f"Switch the branch when your work allows it, and then run `{retry}`"
         command = Command(f"{git} switch {shlex.quote(checkout.requested_branch)}", "changes")
         return obstacle(f"{where}, and on {current} instead of {checkout.requested_branch}", advice, command)
     if checkout.has_edits:
-        advice = f"Stash or discard these edits, and then run `{retry}`"
+        advice = f"Commit these edits or stash them with `{checksums.STASH}`, and then run `{retry}`"
         return obstacle(f"{where}, and has uncommitted edits", advice, Command(f"{git} status", "reads"))
     return None
 
@@ -212,7 +195,9 @@ class _Decision:
             repaired = {node for node, work in run_plan["nodes"].items() if work["reset_leader"]}
             successor = set(filter(None, [run_plan["successor"]]))
             self.others_lead = sorted((survey.leaders - repaired | successor) - {name})
-        self.commit = commit_of_nodes(survey, earlier.plan if earlier else run_plan) if request.traits.updates else None
+        self.commit = (
+            _commits.of_nodes(survey, earlier.plan if earlier else run_plan) if request.traits.updates else None
+        )
         self.moves = survey.mac_move is not None and survey.mac_move.name == name
         self.hands_over = self._counterpart()
 
@@ -278,9 +263,11 @@ class _Decision:
         """Return whether a rollback is about the Mac: a run has updated it, or the workers need its version."""
         if self.earlier:
             return self.name in self.earlier.plan.get("macs", {})
+        is_needed = self._leads() and self.survey.leaders_version is not None
         if mac.checkout is None or mac.checkout.position not in ("ahead", "diverged"):
-            return False
-        return mac.checkout.may_go_back or (self._leads() and self.survey.leaders_version is not None)
+            # The operator may have moved the checkout back himself.
+            return is_needed and mac.checkout is not None and mac.checkout.position == "same" and not mac.runs_checkout
+        return mac.checkout.may_go_back or is_needed
 
     def _reason(self, mac: LocalMac) -> str:
         """Return why the Mac has to restart, or an empty string."""
@@ -350,6 +337,8 @@ class _Decision:
         needs_version = self.survey.leaders_version is not None
         is_before_nodes = not (self.earlier or self.request.is_alone or self.request.rolls_back)
         retry = update if is_before_nodes and needs_version else None
+        if self.request.rolls_back and needs_version and not self.earlier:
+            retry = PlaybookCommand(self.survey.request)
         found = checkout_obstacle(self.name, mac.checkout, self.commit, retry, needs_version and self._leads())
         if mac.needs:
             details = ". ".join([*mac.needs, *([found["detail"]] if found else [])])
@@ -363,7 +352,7 @@ class _Decision:
             waiting = [*(self.earlier.busy if self.earlier else skipped_at_once(self.run_plan)), *waiting]
         if waiting:
             return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": None}
-        is_tried = self.commit in _running_commits(self.survey).values() or not self.earlier and self.run_plan["waves"]
+        is_tried = self.commit in _commits.running(self.survey).values() or not self.earlier and self.run_plan["waves"]
         if not is_tried:
             return {**obstacle("no node runs the commit yet"), "step": None}
         return found

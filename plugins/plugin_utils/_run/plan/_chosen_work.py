@@ -13,7 +13,7 @@ from ..._desired._desired_state import DesiredNode
 from ..._diagnosis._types import Diagnosis
 from ..._diagnosis.node import _crashes
 from ..._diagnosis.work._workers import disabled_work
-from ..._facts import _facts
+from ..._facts import _facts, _services
 from ..._findings import _catalogue
 from ..._records._run_types import LeaderPart
 from . import (
@@ -311,6 +311,11 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
             continue
         if obstacle := _obstacle_to_removal(nodes[name], previews[name]):
             failed[name] = [obstacle]
+            del previews[name]
+    for name in [name for name in previews if name in nodes and _restores_code(previews[name])]:
+        # The node only refuses this for a process, and a unit has none between two starts.
+        if services := _services.holding_code(observations[name]):
+            failed[name] = [f"its {_services.NAMES[services[0]['role']]} would run mixed code. Stop that first"]
             del previews[name]
     undone = _node_work.plan_rollback(nodes, previews).restart
     stopped = [

@@ -110,6 +110,8 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
         run_plan["trial"] = {"after_worker": list(chosen.trial.after_worker), "held": dict(chosen.trial.held)}
     if facts.traits.updates and not facts.inputs.final:
         run_plan["update"] = _update_check.plan(facts, desired.nodes, run_plan)
+    elif facts.is_rollback and (undo := _update_check.plan_undo(facts, run_plan)):
+        run_plan["update"] = undo
     refusals += [refusal.reason for refusal in unsafe]
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find all that stands in the way of an update before its first change, and refuse it once. Pure.
+"""Find all that stands in the way of an update or its undo before the first change, and refuse it once. Pure.
 
 Today's leader only gives work to its own version, so an update that it can't follow would leave every GPU idle. An
 update from the earlier RingRift needs more of every machine. Otherwise, a node with an obstacle is only skipped.
@@ -25,7 +25,7 @@ from ..._facts import _services
 from ..._findings import _findings
 from ..._records._run_types import RunPlan, UpdatePart
 from ..._report import _console, _request
-from . import _run_plan, _token_rollout
+from . import _commits, _run_plan, _token_rollout
 from ._survey import Survey
 
 _RETRY = step_before_repeat("Resolve the reasons above, then run this again")
@@ -72,6 +72,20 @@ def plan(survey: Survey, nodes: t.Mapping[str, DesiredNode], run_plan: RunPlan) 
                 "note     the new code has its work switched off, unless you set orchestrator_autostart"
             )
     return part
+
+
+def plan_undo(survey: Survey, run_plan: RunPlan) -> UpdatePart | None:
+    """Return the same for a rollback that takes most nodes off the leader's commit, or None for any other."""
+    leader, version, restored = survey.versioned_leader, survey.leaders_version, _commits.restored(run_plan)
+    if survey.request.nodes or not (leader and version and restored):
+        return None
+    if version.names(_commits.of_nodes(survey, run_plan)):
+        return None
+    reasons = [] if leader in restored else run_plan["refused"].get(leader, [])
+    if text := _unchangeable(leader, survey):
+        reasons = [text]
+    obstacles = [f"{leader}: {text}." for text in reasons]
+    return UpdatePart(required=[leader], obstacles=obstacles, is_upgrade=False, installs={}, lines=[], kept=[])
 
 
 def _runs_code(services: t.Sequence[TrainingService]) -> str:
@@ -168,9 +182,10 @@ def concluded(run_plan: RunPlan) -> RunPlan:
         return run_plan
     heading = "These machines are not ready for the new version of RingRift:"
     if not part["is_upgrade"]:
+        task = "rollback" if _commits.restored(run_plan) else "update"
         heading = (
-            f"The leader {part['required'][0]} can't follow this update, and would give the updated nodes no work. To "
-            "update nodes anyway, select them with -l."
+            f"The leader {part['required'][0]} can't follow this {task}, and would give the changed nodes no work. To "
+            "change nodes anyway, select them with -l."
         )
     step = packages_step(run_plan) or (steps[0] if steps and len(reasons) == 1 else _RETRY)
     return {**_run_plan.without_work(run_plan), "macs": {}, "refusals": [heading, *reasons], "required_step": step}

@@ -16,7 +16,14 @@ from unittest import mock
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _notify
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history, _report, _report_files, _verdict
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _console,
+    _headline,
+    _history,
+    _report,
+    _report_files,
+    _verdict,
+)
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _last_day
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _quick_status
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
@@ -239,3 +246,12 @@ def test_partial_failures_missing_nodes_and_gaps_are_not_healthy(chosen, asleep)
         assert "🔴" not in text or len(series) > 1 or len(sightings) > 2
         checked_hours = len(cluster.report["history"]["checks"]) * INTERVAL / HOUR
         assert all(int(hours) <= checked_hours for hours in re.findall(r"after (?:at least )?(\d+) h", text))
+
+
+@pytest.mark.parametrize("new_nodes", [8, 7])
+def test_a_cluster_that_has_never_started_has_lost_no_quorum(new_nodes):
+    snapshot = _report.snapshot_of(cases.diagnosis(8, out=cases.names(8), alive=0))
+    for number, node in enumerate(snapshot["nodes"].values()):
+        node.update(voter=number < 5, vitals={"is_new": number < new_nodes})
+    text = " ".join([*_headline.cluster_lines(snapshot), _console.counts(snapshot)]).lower()
+    assert ("has not been started" in text, "lost" in text) == (new_nodes == 8, new_nodes != 8)
