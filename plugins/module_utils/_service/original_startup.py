@@ -13,6 +13,7 @@ import typing as t
 
 from .._node import files, formats, launch
 from .._node.files import Files
+from .._release.layout import BASE_PYTHON, ENVIRONMENT
 from .._starts import discovery, systemctl
 from .._starts.mechanisms import Mechanism, primary_mechanism
 
@@ -45,7 +46,9 @@ class OriginalStartup:
             stored = json.loads(files.read(self._path))
             formats.check_version(stored, FORMAT)
             orchestrator: launch.Launch = stored["orchestrator"]
-            return orchestrator if self.can_launch(orchestrator) else None
+            # A machine that a run has installed has no original command. The leader's auto-deployer has started this.
+            is_installed = os.path.exists(os.path.join(orchestrator["cwd"] or "/", ENVIRONMENT, BASE_PYTHON))
+            return orchestrator if not is_installed and self.can_launch(orchestrator) else None
         except (FileNotFoundError, ValueError, KeyError, TypeError, AttributeError):
             return None
 

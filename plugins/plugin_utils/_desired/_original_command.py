@@ -140,7 +140,8 @@ def command(
             "overridden": overridden,
             "user": _adoption.adopted_user(observation),
             # The leader's auto-deployer may start its own command there at any moment.
-            "is_first_start": _facts.is_fresh(observation) and not observation["start_mechanisms"],
+            "is_first_start": _facts.is_fresh(observation)
+            and all(mechanism["kind"] == "environment_file" for mechanism in observation["start_mechanisms"]),
         },
         "owner": settings["user"],
     }

@@ -69,8 +69,9 @@ def raft_switch(settings: NodeSettings, plan: NodePlan, observation: Observation
 
 
 def hides_swim(observation: Observation) -> bool:
-    """Return whether the running process can't import SWIM."""
-    return _paths.WITHOUT_SWIM in observation["running"]["environment"].get("PYTHONPATH", "").split(":")
+    """Return whether the running process can't import SWIM. After a removal, only the variable may remain."""
+    paths = observation["running"]["environment"].get("PYTHONPATH", "").split(":")
+    return _paths.WITHOUT_SWIM in paths and _facts.has_file(observation, _paths.WITHOUT_SWIM)
 
 
 def closable(settings: NodeSettings, observation: Observation, has_leader: bool) -> set[int]:

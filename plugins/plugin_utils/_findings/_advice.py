@@ -161,7 +161,8 @@ HINTS: dict[Hint, str] = {
     "standby_unknown": "A check of all nodes proposes a node for that.",
     "mac_restart": "This restarts it there: `<restart>`",
     "mac_ahead": "If it is ahead of the nodes, that command prints the step that has to come first.",
-    "mac_returns": "After a failover, <leader> returns as a second leader. To start it, run this on <leader>:",
+    "mac_returns": "After a failover, <leader> returns as a second leader if it has only slept. "
+    "To start it, run this on <leader>:",
     "mac_follows": "To restart it, run this on <leader>:",
     "mac_sleeps": "Sleep has the same effect: `pmset -g log` lists it, and `sudo pmset -a sleep 0` turns idle sleep "
     "off.",

@@ -187,8 +187,8 @@ _UNFINISHED = (
     Step(
         lambda end: (end.report["reached"] or end.status == "done") and end.has_replaced_mac,
         lambda end: NextStep(
-            f"When {_text.compact_names(end.missing)} starts again, it will act as a second leader. Check the cluster "
-            "then, which prints the command for it",
+            f"When {_text.compact_names(end.missing)} is back, its agent waits. After sleep, or without the set-up, it "
+            "acts as a second leader. Check the cluster on it then, which prints the command for it",
             DIAGNOSE,
             waits=True,
         ),

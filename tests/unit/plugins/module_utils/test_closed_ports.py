@@ -15,6 +15,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation import or
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import edited_start, port_owner
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import BASE_PYTHON, ENVIRONMENT
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 
 PREFIX = original_command.PREFIX_VARIABLE
 PROGRAM = "import own\ntry:\n    import swim\nexcept ImportError:\n    print('hidden')\n"
@@ -86,3 +88,20 @@ def test_a_port_outside_loopback_and_tailscale_is_exposed(tmp_path, table, addre
     (tmp_path / "proc/net" / table).write_text(header + row(address, port, state))
     node = ObservedNode({"node_id": "node", "port": 9000}, Files(str(tmp_path)))
     assert port_owner.exposed_ports(node) == ([port] if is_exposed else [])
+
+
+def test_a_removal_does_not_start_the_auto_deployers_command_on_an_installed_machine(tmp_path):
+    original = OriginalStartup(str(tmp_path), "ringrift-p2p")
+    with subprocess.Popen(
+        [sys.executable, "-c", "print(flush=True); input()"],
+        cwd=tmp_path,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    ) as process:
+        process.stdout.readline()
+        original.record(original.capture(process.pid))
+        process.communicate(b"\n")
+    assert original.recorded()
+    (tmp_path / ENVIRONMENT).mkdir()
+    (tmp_path / ENVIRONMENT / BASE_PYTHON).touch()
+    assert original.recorded() is None

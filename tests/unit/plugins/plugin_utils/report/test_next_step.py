@@ -217,7 +217,7 @@ def test_a_failover_ends_with_the_warning_that_the_former_leader_returns():
         cases.diagnosis(8, [WORKER]), None, {}, {**cases.RUN, "leader": OTHER}, cluster=cases.cluster(8)
     )
     report["cluster"]["nodes"][WORKER]["provider"], report["reached"] = "mac", True
-    assert f"When {WORKER} starts again, it will act as a second leader" in _next_step.next_step(report).why
+    assert f"When {WORKER} is back, its agent waits" in _next_step.next_step(report).why
 
 
 @pytest.mark.parametrize(

@@ -98,6 +98,23 @@ def test_raft_stays_on_without_a_planned_leader(cluster):
     assert not any(work.get("planned", {}).get("closes_raft") for work in plan["nodes"].values())
 
 
+def test_the_file_that_keeps_raft_off_is_no_startup_of_an_installed_machine():
+    text = healthy.hosts_file(4, 3)
+    observed = healthy.down(healthy.cluster(text), "lambda-3")
+    dotenv = {
+        "kind": "environment_file",
+        "location": "/code/.env.local",
+        "active": True,
+        "environment": {RAFT: "false"},
+    }
+    worker = observed["lambda-3"]["observation"]
+    worker.update(start_mechanisms=[dotenv], processes=[], files={}, service={"installed": False}, written={})
+    worker["orchestrator"]["base_python"] = "/usr/bin/python3"
+    plan = healthy.judge(text, list(observed), observed)
+    (request,) = (entry["command_of"] for entry in plan["nodes"]["lambda-3"]["files"] if "command_of" in entry)
+    assert request["is_first_start"]
+
+
 def test_a_repair_restarts_nothing_and_offers_the_set_up(cluster):
     plan = cluster.judge()
     assert not plan["act"]
@@ -112,8 +129,7 @@ def test_the_files_of_an_earlier_release_stay_until_the_set_up():
     observed = healthy.cluster(text)
     worker = observed["lambda-3"]["observation"]
     # The identity is the same with and without the archive.
-    assert _paths.WITHOUT_SWIM in worker["files"]
-    del worker["files"][_paths.WITHOUT_SWIM]
+    archive = worker["files"].pop(_paths.WITHOUT_SWIM)
     worker["written"]["files"].pop(_paths.WITHOUT_SWIM, None)
     worker["exposed_ports"] = [7947]
     for item in observed.values():
@@ -122,6 +138,8 @@ def test_the_files_of_an_earlier_release_stay_until_the_set_up():
     plan = healthy.judge(text, list(observed), observed, request=Request("setup"))
     assert ["lambda-3"] in plan["waves"]
     worker["running"]["environment"] = {"PYTHONPATH": f"{_paths.WITHOUT_SWIM}:/code"}
+    assert list(findings(healthy.judge(text, list(observed), observed))) == ["PORT_PUBLIC.closable"]
+    worker["files"][_paths.WITHOUT_SWIM] = archive
     plan = healthy.judge(text, list(observed), observed, request=Request("setup"))
     assert ["lambda-3"] not in plan["waves"]
     assert list(findings(plan)) == ["PORT_PUBLIC.stays"]
