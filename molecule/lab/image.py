@@ -11,13 +11,16 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import hashlib
+import importlib.metadata
 import os
 import platform
 import re
+import runpy
 import shutil
 import subprocess
 import tempfile
 
+import archive
 from containers import IMAGE_LABEL, LabError, docker, image_exists
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -25,6 +28,7 @@ SUITE = "bookworm"
 # The version of that suite.
 PYTHON = "3.11"
 PACKAGES = "/usr/lib/python3/dist-packages"
+WHEELS = "/opt/lab-wheels"
 BASE = "ringrift-lab-base"
 WITH_FILES = "ringrift-lab-node"
 # Another image to start from than a freshly built Debian, where that cannot be built: RINGRIFT_LAB_BASE_IMAGE=debian:12
@@ -96,7 +100,7 @@ def _from_debian(tag, say):
     setup = os.path.join(HERE, "image", "setup.sh")
     entry = os.path.join(HERE, "image", "lab-entry")
     with tempfile.TemporaryDirectory(prefix="ringrift-lab-") as folder:
-        archive = os.path.join(folder, "root.tar")
+        root = os.path.join(folder, "root.tar")
         command = [
             "mmdebstrap",
             "--quiet",
@@ -106,13 +110,13 @@ def _from_debian(tag, say):
             f'--customize-hook=sh {setup} "$1"',
             f'--customize-hook=install -m 0755 {entry} "$1/usr/local/sbin/lab-entry"',
             SUITE,
-            archive,
+            root,
             *([mirror] if mirror else []),
         ]
         result = subprocess.run(command, capture_output=True, text=True, timeout=1200, check=False)
         if result.returncode != 0:
             raise LabError(f"mmdebstrap failed:\n{result.stderr[-3000:]}")
-        docker("import", "--change", f"LABEL {IMAGE_LABEL}=1", archive, tag)
+        docker("import", "--change", f"LABEL {IMAGE_LABEL}=1", root, tag)
 
 
 def _from_image(tag, base, say):
@@ -165,7 +169,24 @@ def base(say):
             _from_image(tag, start, say)
         elif not image_exists(tag):
             _from_debian_or_its_image(tag, say)
-    return tag
+    return _with_wheels(tag, say)
+
+
+def _with_wheels(tag, say):
+    """Return the tag of an image whose pip finds uv and the stand-in's requirements in a local folder."""
+    root = os.path.dirname(os.path.dirname(HERE))
+    download = runpy.run_path(f"{root}/tests/support/wheels.py")["download"]
+    uv_version = runpy.run_path(f"{root}/plugins/module_utils/_release/layout.py")["UV_VERSION"]
+    versions = {"uv": uv_version, "packaging": importlib.metadata.version("packaging")}
+    settings = f"[global]\nno-index = true\nfind-links = {WHEELS}\ndisable-pip-version-check = true\n"
+
+    def tree():
+        machine = docker("info", "--format", "{{.Architecture}}").strip()
+        wheels = [download(name, version, machine) for name, version in versions.items()]
+        files = [archive.File(f"{WHEELS}/{wheel.name}", wheel.read_bytes()) for wheel in wheels]
+        return archive.pack([*files, archive.File("/etc/pip.conf", settings)], 0, [(WHEELS, "root", 0o755)])
+
+    return with_tree(tag, f"{versions}{settings}", tree, say)
 
 
 def with_tree(base_tag, digest, tree, say):

@@ -88,13 +88,14 @@ def test_an_interrupted_installation_starts_nothing():
     environment = {**os.environ, "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")}
     with subprocess.Popen(SETUP.split(), cwd=inventory.ROOT, env=environment, start_new_session=True) as run:
         try:
-            wait_for(SLOW, "pgrep -f 'venv/bin/python -c .* cud[a]$'")
+            wait_for(SLOW, "pgrep -f '/bin/python -c .* cud[a]$'")
             wait_for(LEADER, f"cat {FOLDERS[LEADER]}/venv/ringrift-p2p-base.txt")
         finally:
             os.killpg(run.pid, signal.SIGKILL)
     assert not any(on(name, "ss -Hltn sport 8770") for name in NODES)
     # The provider restarts the machine, and half of a package is missing.
-    on(SLOW, f"sed -i '/time/d' {image.PACKAGES}/numpy/__init__.py; rm {FOLDERS[SLOW]}/venv/lib/*/*/pip/__main__.py")
+    on(SLOW, f"sed -i '/time/d' {image.PACKAGES}/numpy/__init__.py")
+    on(SLOW, f"rm {FOLDERS[SLOW]}/.managed-venvs/*/lib/*/*/packaging/version.py")
     subprocess.run([sys.executable, os.environ["LAB"], "restart", SLOW], check=True)
 
 

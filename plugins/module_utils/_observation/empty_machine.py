@@ -27,17 +27,19 @@ if t.TYPE_CHECKING:
 
 # An installation needs git, and RingRift's orchestrator runs the others.
 PROGRAMS = ("git", "lsof", "pgrep", "rsync")
-# The images of GPU providers have PyTorch in one of the first four.
+# The images of GPU providers have PyTorch in one of the first five.
 _INTERPRETERS = (
     "/usr/bin/python3", "/usr/local/bin/python3", "/opt/conda/bin/python", "/venv/main/bin/python",
-    "/usr/bin/python3.[1-9][0-9]", "/usr/local/bin/python3.[1-9][0-9]", "/opt/conda/envs/*/bin/python",
+    "/opt/torch/.venv/bin/python", "/usr/bin/python3.[1-9][0-9]", "/usr/local/bin/python3.[1-9][0-9]",
+    "/opt/conda/envs/*/bin/python",
 )  # fmt: skip
 # This prints a `MachinePython` without its path. PyTorch is not imported, because that takes seconds.
 _PROGRAM = """
 import importlib.util, json, os, sys
 torch = getattr(importlib.util.find_spec("torch"), "origin", None)
-found = {"has_venv": bool(importlib.util.find_spec("ensurepip")), "version": "%d.%d.%d" % sys.version_info[:3]}
-print(json.dumps({**found, "torch_folder": torch and os.path.dirname(os.path.dirname(torch))}))
+suffix = {"alpha": "a", "beta": "b", "candidate": "rc"}.get(sys.version_info[3])
+version = "%d.%d.%d" % sys.version_info[:3] + (suffix + str(sys.version_info[4]) if suffix else "")
+print(json.dumps({"version": version, "torch_folder": torch and os.path.dirname(os.path.dirname(torch))}))
 """
 
 
@@ -54,7 +56,7 @@ def is_unfinished(node: ObservedNode) -> bool:
 def probe(node: ObservedNode) -> EmptyMachine:
     """Report the programs that the machine lacks, and its interpreters with their PyTorch."""
     # Imported here, because it is slow to import and only empty machines need it.
-    from .._release.new_checkout import unknown_files
+    from .._release.new_folder import unknown_files
 
     activated = venv_activation.candidate_interpreters(node.parameters.get("venv_activate"), node.path)
     requested = filter(None, [node.parameters.get("python"), *map(node.files.expand, activated)])

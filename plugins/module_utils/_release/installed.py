@@ -17,7 +17,7 @@ from .._node.privileges import ROOT, Actor
 from .._ringrift.layout import SCRIPT, USUAL_FOLDERS
 from .._starts import venv_activation
 from .._starts.shell_parser import join_path
-from .layout import EMBEDDED_MARKER
+from .layout import EMBEDDED_MARKER, UV_PROGRAM
 
 INTERPRETER_TIMEOUT = 15.0
 IMPORT_TIMEOUT = 30.0
@@ -421,7 +421,9 @@ def installer(files: Files, packages: t.Mapping[str, str]) -> Installer:
     owner = owner_name(files, packages.get("prefix")) or "root"
     home = files.home_of(owner) or "/root"
     folders = (f"{home}/.local/bin", f"{home}/.cargo/bin", *_PROGRAM_FOLDERS)
-    uv = next((f"{folder}/uv" for folder in folders if files.is_executable(f"{folder}/uv")), None)
+    # An environment that a run has built has no pip, and is in one folder with its uv.
+    programs = [*(f"{folder}/uv" for folder in folders), f"{os.path.dirname(packages.get('prefix', ''))}/{UV_PROGRAM}"]
+    uv = next(filter(files.is_executable, programs), None)
     return {"owner": owner, "has_pip": "pip" in packages, "has_ensurepip": "ensurepip" in packages, "uv": uv}
 
 

@@ -9,9 +9,15 @@ from __future__ import annotations
 EMBEDDED_MARKER = "# ringrift.p2p embedded orchestrator"
 # A checkout has this folder until its installation has been checked.
 UNFINISHED = ".ringrift-p2p-installing"
-# An installation creates this virtual environment in the orchestrator's folder. Its list of requirements marks it as
-# ours, and the last file names the interpreter from which it was created.
-ENVIRONMENT, REQUIREMENTS, BASE_PYTHON = "venv", "ringrift-p2p-requirements.txt", "ringrift-p2p-base.txt"
+# In the orchestrator's folder, the first is a link to one of the environments in the second. Releases before 4.0.0 have
+# built their environment in place of the link.
+ENVIRONMENT, STORE = "venv", ".managed-venvs"
+# An environment's list of requirements marks it as ours. It is finished once the second file names its interpreter.
+REQUIREMENTS, BASE_PYTHON = "ringrift-p2p-requirements.txt", "ringrift-p2p-base.txt"
+# This file among an environment's packages leads to the machine's own PyTorch.
+MACHINE_PYTORCH = "machine-pytorch.pth"
+UV_VERSION = "0.14.1"
+UV_PROGRAM = f"uv-{UV_VERSION}"
 # This file in `.git` has the credential of the operator's URL, which updates need too.
 CREDENTIALS = "ringrift-p2p-credentials"
 

@@ -4,34 +4,31 @@
 """Installs RingRift on an empty machine, as the orchestrator's user.
 
 A hidden folder in the checkout marks the installation as unfinished until its environment has been checked. So no run
-starts half an installation. That folder also has the lock, and the temporary files, for which /tmp may be too small.
+starts half an installation. That folder also has the lock.
 """
 
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import os
 import pathlib
 import re
 import shlex
 import shutil
-import time
 import typing as t
 
 from .._node import command, secrets
 from .._node.changes import Change, with_kinds
 from .._node.files import Files
 from .._ringrift.launch import RAFT_VARIABLE
-from .._ringrift.layout import LOCAL_DOTENV, SCRIPT, STATE_FOLDER
-from . import installed, new_environment, pythons
-from .layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, UNFINISHED, ReleaseError
-from .new_programs import FailureCause, InstallationError, Programs, cause_of
-from .repository import Repository, listed
+from .._ringrift.layout import LOCAL_DOTENV, SCRIPT
+from . import new_environment, pythons
+from .layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, REQUIREMENTS, STORE, UNFINISHED, ReleaseError
+from .new_folder import describe_unknown_files, unknown_files
+from .new_programs import FailureCause, InstallationError, Programs, cause_of, locked
+from .repository import Repository
 
 GIT_TIMEOUT = 1800.0
-# A service recreates these in the orchestrator's folder, even if the checkout is gone.
-_DATA_FOLDERS = ("config", "data", "logs", "models", STATE_FOLDER)
 _GITHUB_OVER_SSH = re.compile(r"\A(ssh://)?git@github\.com[:/]")
 
 
@@ -44,11 +41,11 @@ class Installation(t.TypedDict):
     # The URL has no credential.
     repository: str
     revision: str
-    # The environment is created from one of these.
+    # The environment is created from one of these. If none fits, uv brings one, unless the operator has named them.
     pythons: list[pythons.MachinePython]
+    is_python_named: bool
     requirements: list[str]
-    pip_options: list[str]
-    needs_cuda: bool
+    gpus: new_environment.Gpus
 
 
 def run(installation: Installation, credential: str | None) -> dict[str, object]:
@@ -59,10 +56,9 @@ def run(installation: Installation, credential: str | None) -> dict[str, object]
             return {"changed": False}
         if unknown := unknown_files(Files("/"), str(root), str(folder)):
             raise InstallationError("folder", describe_unknown_files(str(root), unknown))
-        with _locked(root / UNFINISHED) as lock:
+        with locked(root / UNFINISHED) as lock:
             # The run that had the lock may have finished the installation.
-            if not _is_finished(root, folder):
-                _install(installation, credential, lock)
+            notes = [] if _is_finished(root, folder) else _install(installation, credential, lock)
         sentence = describe(Repository(str(root)).git("rev-parse", "HEAD"), str(root))
     except (ReleaseError, OSError, UnicodeError) as exc:
         default: FailureCause = "folder" if isinstance(exc, PermissionError) else "other"
@@ -70,7 +66,7 @@ def run(installation: Installation, credential: str | None) -> dict[str, object]
         left = [Change(f"left an unfinished installation in {root}")] if os.path.exists(root / UNFINISHED) else []
         failure = {"failed": True, "msg": secrets.mask_text(str(exc)), "cause": cause}
         return with_kinds({**failure, "changed": bool(left), "done": left})
-    return with_kinds({"changed": True, "done": [sentence], "diff": {"prepared": f"{sentence}\n"}})
+    return with_kinds({"changed": True, "done": [sentence, *notes], "diff": {"prepared": f"{sentence}\n"}})
 
 
 def describe(revision: str, root: str) -> Change:
@@ -78,65 +74,46 @@ def describe(revision: str, root: str) -> Change:
     return Change(f"installed RingRift {revision[:12]} in {root}", "installed")
 
 
-def unknown_files(files: Files, root: str, folder: str) -> list[str]:
-    """Return the files that keep a run from installing in a folder, relative to `root`."""
-    if files.exists(f"{root}/{UNFINISHED}"):
-        return []
-    known = {folder, f"{root}/lost+found", *(f"{parent}/{name}" for parent in (root, folder) for name in _DATA_FOLDERS)}
-    known.update(f"{folder}/{name}" for name in installed.deployed_paths(files, folder))
-    entries = {f"{parent}/{name}" for parent in (root, folder) for name in files.names(parent)}
-    return sorted(os.path.relpath(entry, root) for entry in entries - known)
-
-
-def describe_unknown_files(root: str, names: t.Sequence[str]) -> str:
-    """Return why a run does not install in a folder."""
-    return f"{root} has no orchestrator, but is not empty ({listed(names[:3])})"
-
-
 def _is_finished(root: pathlib.Path, folder: pathlib.Path) -> bool:
     has_parts = (folder / SCRIPT).exists() and (folder / ENVIRONMENT / BASE_PYTHON).exists()
     return has_parts and not (root / UNFINISHED).exists()
 
 
-@contextlib.contextmanager
-def _locked(marker: pathlib.Path) -> t.Iterator[int]:
-    """Create the marker, and yield its lock once the programs of any earlier run have exited."""
-    marker.mkdir(parents=True, exist_ok=True)
-    deadline = time.monotonic() + new_environment.PIP_TIMEOUT
-    with open(marker / "lock", "ab") as lock:
-        while True:
-            with contextlib.suppress(BlockingIOError):
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                break
-            if time.monotonic() > deadline:
-                raise InstallationError("other", f"a program of an earlier installation still holds {lock.name}")
-            time.sleep(0.5)
-        yield lock.fileno()
-
-
-def _install(installation: Installation, credential: str | None, lock: int) -> None:
+def _install(installation: Installation, credential: str | None, lock: int) -> list[Change]:
+    """Install, and return what the report has to add."""
     root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
     marker = root / UNFINISHED
-    _remove(marker / "tmp")
-    (marker / "tmp").mkdir()
-    programs = Programs(lock, {"TMPDIR": str(marker / "tmp"), "PIP_CACHE_DIR": str(marker / "cache")})
     _get_code(installation, credential, lock)
     # Raft also stays off after a removal, and in a process that RingRift starts. The managed variables override this.
     if not os.path.lexists(folder / LOCAL_DOTENV):
         (marker / LOCAL_DOTENV).write_text(f"{RAFT_VARIABLE}=false\n", encoding="utf-8")
         shutil.move(marker / LOCAL_DOTENV, folder / LOCAL_DOTENV)
-    required = pythons.requirement(Files("/").text(str(folder / pythons.PROJECT_FILE)))
-    base = pythons.choose(installation["pythons"], required)
-    if base is None:
-        raise InstallationError("python", pythons.describe_mismatch(installation["pythons"], required))
-    lines = new_environment.read_requirements(folder, installation["requirements"])
-    new_environment.Environment(
-        folder / ENVIRONMENT, base, lines, installation["pip_options"], installation["needs_cuda"], programs
-    ).build()
+    link = folder / ENVIRONMENT
+    is_ours = (link / REQUIREMENTS).exists() or (link.is_symlink() and os.readlink(link).startswith(f"{STORE}/"))
+    if not is_ours and (link.is_symlink() or any(link.glob("*"))):
+        raise InstallationError("folder", f"no run has created {link}, so none installs packages there")
+
+    def read_file(name: str) -> str | None:
+        return (folder / name).read_text(encoding="utf-8") if (folder / name).is_file() else None
+
+    recipe = new_environment.Recipe(
+        new_environment.read_packages(installation["requirements"], read_file, str(folder)),
+        pythons.requirement(read_file(pythons.PROJECT_FILE)),
+        installation["pythons"],
+        installation["is_python_named"],
+        installation["gpus"],
+    )
+    environment = new_environment.build(folder / STORE, recipe)
+    new_environment.hide_link(Repository(str(folder)))
+    # An earlier release may have left an unfinished environment here.
+    _remove(link)
+    link.unlink(missing_ok=True)
+    link.symlink_to(environment.path.relative_to(folder))
     # A power cut must not leave empty files in a finished installation.
     command.run(["sync", "--file-system", str(root)], GIT_TIMEOUT)
     # NFS can't remove a folder while its lock is open.
     _remove(marker.rename(root / ".git" / f"{UNFINISHED}-{os.getpid()}"))
+    return environment.notes()
 
 
 def _remove(folder: pathlib.Path) -> None:

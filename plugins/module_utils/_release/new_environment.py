@@ -1,139 +1,249 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the virtual environment of a new checkout, and proves that it computes.
+"""Builds a virtual environment with uv, and proves that it can train. `build` runs as the user who will own it.
 
-An environment is always built from nothing. After an interruption or a full disk, pip takes half a package for a whole.
+The environments of a checkout are in one folder, the *store*, with uv, its cache and the Pythons that it has brought.
+Each is built at its final path, which is named after its inputs, and is never changed once it is finished.
 """
 
 from __future__ import annotations
 
+import hashlib
 import json
 import pathlib
+import platform
+import posixpath
 import re
 import shutil
 import typing as t
 
-from .layout import BASE_PYTHON, REQUIREMENTS
-from .new_programs import InstallationError, Programs
+from .._node import command
+from .._node.changes import Change
+from .._starts.shell_parser import ReadFile
+from . import environment_programs, pip_settings, pythons, pytorch, uv
+from .layout import BASE_PYTHON, ENVIRONMENT, MACHINE_PYTORCH, REQUIREMENTS
+from .new_programs import LONG_TIMEOUT, InstallationError, Programs, locked
 from .pythons import MachinePython
+from .repository import Repository
 
-PIP_TIMEOUT, _TIMEOUT = 3600.0, 300.0
+_TIMEOUT = 300.0
 _CONSTRAINTS = "ringrift-p2p-constraints.txt"
-_TORCH = re.compile(r"\s*(torch|torchvision)\s*($|[\[<>=!~@;#])", re.IGNORECASE)
-_INCLUDE = re.compile(r"\s*(?:-r\s*|--requirement[\s=]+)([^\s#]+)")
-# This prints the version of each of these packages that the environment sees, or 0 if it has no metadata.
-_VERSIONS = """
-import importlib.metadata, importlib.util, json
-names = filter(importlib.util.find_spec, ("torch", "torchvision"))
-def version(name):
-    for distribution in importlib.metadata.distributions(name=name):
-        try:
-            if distribution.version:
-                return distribution.version
-        except Exception:
-            # This remains of a package that was not removed completely.
-            continue
-    return "0"
-print(json.dumps({name: version(name) for name in names}))
-"""
-# PyTorch may find a GPU, and still lack code for it or be unable to use the installed NumPy.
-_ROUND_TRIP = """
-import importlib.util, sys
-device = sys.argv[1]
-if device == "cuda" or importlib.util.find_spec("torch"):
-    import torch, numpy
-    if device == "cuda" and not torch.cuda.is_available():
-        sys.exit(f"PyTorch {torch.__version__} in {torch.__path__[0]} finds no GPU")
-    tensor = torch.from_numpy(numpy.ones((2, 2), dtype="float32")).to(device)
-    if not numpy.allclose((tensor @ tensor).cpu().numpy(), 2):
-        sys.exit("the result is wrong")
-"""
+_TORCH = re.compile(r"(torch|torchvision)\s*($|[\[<>=!~@;])(=\s*(?P<pin>[0-9.]+[0-9])\s*($|[;-]))?", re.IGNORECASE)
+_INCLUDE = re.compile(r"(?:-(r|c)\s*|--(r)equirement[\s=]+|--(c)onstraint[\s=]+)(\S+)")
+
+
+class Gpus(t.TypedDict):
+    """What a check has found out about the machine's GPUs."""
+
+    # Each pair is the version of the driver and the compute capability. An empty one is unknown.
+    hardware: list[list[str]]
+    # The environment has to train on a GPU.
+    are_needed: bool
+    are_busy: bool
+
+
+class Packages(t.NamedTuple):
+    """The lines of requirements files and of their constraints, without comments."""
+
+    requirements: list[str]
+    constraints: list[str]
+
+
+class Recipe(t.NamedTuple):
+    """The inputs of an environment."""
+
+    packages: Packages
+    # The code's `requires-python`.
+    required_python: str
+    pythons: t.Sequence[MachinePython]
+    # The operator has chosen the interpreter, so no other one may be used.
+    is_python_named: bool
+    gpus: Gpus
 
 
 class Environment(t.NamedTuple):
-    """A virtual environment to build."""
+    """A finished environment."""
 
     path: pathlib.Path
-    base: MachinePython
-    requirements: list[str]
-    pip_options: list[str]
-    needs_cuda: bool
+    # A job has kept the test away from the GPU.
+    is_gpu_untested: bool = False
+
+    def notes(self) -> list[Change]:
+        """Return what a report has to add about it."""
+        note = Change("tested the environment on the CPU only: the GPU is untested, because a job holds it")
+        return [note] if self.is_gpu_untested else []
+
+
+def read_packages(names: t.Iterable[str], read_file: ReadFile, folder: str) -> Packages:
+    """Read requirements files in `folder`, and the files that they include. Raises InstallationError."""
+    packages, seen = Packages([], []), set()
+    pending = [(posixpath.normpath(name), False) for name in names]
+    while pending:
+        name, is_constraint = entry = pending.pop(0)
+        text = "" if entry in seen else read_file(name)
+        if text is None:
+            raise InstallationError("packages", f"{posixpath.join(folder, name)} does not exist")
+        seen.add(entry)
+        lines = re.sub(r"(?m)(^|\s)#.*", "", text.lstrip("\ufeff")).replace("\\\n", " ").splitlines()
+        for line in filter(None, map(str.strip, lines)):
+            if included := _INCLUDE.match(line):
+                path = posixpath.normpath(posixpath.join(posixpath.dirname(name), included[4]))
+                pending.append((path, is_constraint or "c" in included.groups()[:3]))
+            else:
+                (packages.constraints if is_constraint else packages.requirements).append(line)
+    return packages
+
+
+def build(store: pathlib.Path, recipe: Recipe) -> Environment:
+    """Return the environment for a recipe, and build it unless the store has it. Raises InstallationError and OSError.
+
+    It uses the machine's PyTorch if that works, and otherwise the required one.
+    """
+    base = pythons.choose(recipe.pythons, recipe.required_python, recipe.is_python_named)
+    if base is None and recipe.is_python_named:
+        raise InstallationError("python", pythons.describe_mismatch(recipe.pythons, recipe.required_python))
+    python = base["path"] if base else pythons.preferred(recipe.required_python)
+    inputs = json.dumps([recipe.packages, python, recipe.gpus["are_needed"]])
+    path = store / hashlib.sha256(inputs.encode()).hexdigest()[:12]
+    with locked(store) as lock:
+        if (path / BASE_PYTHON).exists() and (path / "bin/python").exists():
+            return Environment(path)
+        (store / ".gitignore").write_text("*\n", encoding="utf-8")
+        # /tmp may be too small.
+        shutil.rmtree(store / "tmp", ignore_errors=True)
+        (store / "tmp").mkdir()
+        settings = pip_settings.read()
+        programs = Programs(lock, {**uv.variables(store, settings), "TMPDIR": str(store / "tmp")})
+        device = _Builder(path, recipe, base, settings, programs).build()
+        # A power cut must not leave empty files in a finished environment.
+        command.run(["sync", "--file-system", str(store)], LONG_TIMEOUT)
+        _write_lines(path / f"{BASE_PYTHON}.new", [base["path"] if base else str((path / "bin/python").resolve())])
+        (path / f"{BASE_PYTHON}.new").replace(path / BASE_PYTHON)
+    return Environment(path, recipe.gpus["are_needed"] and device != "cuda")
+
+
+def hide_link(repository: Repository) -> None:
+    """Make git ignore the link to the environment. RingRift's `.gitignore` only covers a folder of that name."""
+    path = pathlib.Path(repository.git_path("info/exclude"))
+    pattern = posixpath.normpath(f"/{posixpath.relpath(repository.path, repository.tree)}/{ENVIRONMENT}")
+    path.parent.mkdir(exist_ok=True)
+    with open(path, "a+b") as stream:
+        stream.seek(0)
+        if pattern.encode() not in stream.read().splitlines():
+            stream.write(f"\n{pattern}\n".encode())
+
+
+class _Builder(t.NamedTuple):
+    path: pathlib.Path
+    recipe: Recipe
+    # This is None if uv has to bring a Python.
+    base: MachinePython | None
+    settings: pip_settings.PipSettings
     programs: Programs
 
-    def build(self) -> None:
-        """Build it with the machine's PyTorch if that works, or else with the pinned one. Raises InstallationError."""
-        if not (self.requirements and self.base["torch_folder"]):
-            self._build(sees_machine=not self.requirements)
-            return
+    def build(self) -> str:
+        """Fill the folder, and return the device that has passed the test."""
+        if any(self.path.glob("lib/*/site-packages/*.dist-info/RECORD")):
+            # An earlier attempt shares its files with the cache, and may have failed because they are damaged.
+            shutil.rmtree(self.path.parent / "cache", ignore_errors=True)
+        if not self.recipe.packages.requirements:
+            return self._with_machines_packages()
+        if not (self.base and self.base["torch_folder"]):
+            return self._with_required_pytorch()
         try:
-            self._build(sees_machine=True)
+            return self._with_machines_packages()
         except InstallationError as rejection:
             if rejection.cause not in ("packages", "pytorch"):
                 raise
             try:
-                self._build(sees_machine=False)
+                return self._with_required_pytorch()
             except InstallationError as exc:
-                if str(exc) == str(rejection):
+                if str(exc).endswith(str(rejection)):
                     raise
                 raise InstallationError(exc.cause, f"{exc}. With the machine's own PyTorch, {rejection}") from exc
 
-    def _build(self, sees_machine: bool) -> None:
-        python, run = str(self.path / "bin" / "python"), self.programs.run
-        self._clear()
-        options = ["--system-site-packages"] if sees_machine else []
-        creation = [self.base["path"], "-m", "venv", *options, str(self.path)]
-        run(creation, "python", "the environment can't be created", _TIMEOUT)
-        lines = [" ".join(self.pip_options), *self.requirements]
-        if sees_machine and self.base["torch_folder"]:
+    def _with_machines_packages(self) -> str:
+        packages = self._create("--system-site-packages")
+        if self.base and self.base["torch_folder"]:
             # The system's packages don't include those of another virtual environment.
-            for packages in self.path.glob("lib/python*/site-packages"):
-                _write_lines(packages / "machine-pytorch.pth", [self.base["torch_folder"]])
-            output = run([python, "-c", _VERSIONS], "pytorch", "the environment does not work", _TIMEOUT)
-            versions = json.loads(output.splitlines()[-1])
-            # Without these constraints, another package could still make pip choose its own version.
-            pins = [f"{name}==={versions.get(name, '0')}" for name in ("torch", "torchvision")]
-            _write_lines(self.path / _CONSTRAINTS, pins)
-            lines = [f"--constraint {_CONSTRAINTS}", *(line for line in self.requirements if not _TORCH.match(line))]
-        _write_lines(self.path / REQUIREMENTS, lines)
-        if self.requirements:
-            pip = [python, "-m", "pip", "install", "--no-input", "--requirement", str(self.path / REQUIREMENTS)]
-            run(pip, "packages", "pip can't install the requirements", PIP_TIMEOUT, str(self.path.parent))
-        device, name = ("cuda", "GPU") if self.needs_cuda else ("cpu", "CPU")
-        run([python, "-c", _ROUND_TRIP, device], "pytorch", f"a NumPy array can't pass through the {name}", _TIMEOUT)
-        _write_lines(self.path / BASE_PYTHON, [self.base["path"]])
-
-    def _clear(self) -> None:
-        """Leave only the marker in the folder, so that an interruption never makes it look like the operator's."""
-        marker = self.path / REQUIREMENTS
-        self.path.mkdir(exist_ok=True)
-        entries = [entry for entry in self.path.iterdir() if entry != marker]
-        if entries and not marker.exists():
-            raise InstallationError("folder", f"no run has created {self.path}, so none installs packages there")
-        marker.touch()
+            _write_lines(packages / MACHINE_PYTORCH, [self.base["torch_folder"]])
+        versions = json.loads(self._python(environment_programs.VERSIONS, "the environment does not work"))
+        # uv only sees the environment's own packages. These entries make it check the others' needs against them.
+        entries = {packages / f"{name}-{version}.dist-info": name for name, version in versions.items()}
+        for entry, name in entries.items():
+            entry.mkdir()
+            _write_lines(entry / "METADATA", ["Metadata-Version: 2.1", f"Name: {name}", f"Version: {versions[name]}"])
+        pins = [f"{name}=={versions.get(name, '0')}" for name in ("torch", "torchvision")]
+        others = ([line for line in lines if not _TORCH.match(line)] for lines in self.recipe.packages)
+        self._install(Packages(*others), pins)
         for entry in entries:
-            if entry.is_dir() and not entry.is_symlink():
-                shutil.rmtree(entry)
-            else:
-                entry.unlink()
+            shutil.rmtree(entry)
+        return self._test()
+
+    def _with_required_pytorch(self) -> str:
+        """Install the build of PyTorch that suits the machine. That is chosen before anything is downloaded."""
+        matches = filter(None, (_TORCH.match(line) for lines in self.recipe.packages for line in lines))
+        pins = [match["pin"] or "" for match in matches if match[1].lower() == "torch"]
+        release, gpus, backend = max(pins, default=""), self.recipe.gpus, None
+        if pins and gpus["are_needed"]:
+            hardware = [pytorch.Hardware(*map(pytorch.parse_version, pair)) for pair in gpus["hardware"]]
+            try:
+                backend = pytorch.backend(release, platform.machine(), hardware)
+            except LookupError as exc:
+                raise InstallationError("pytorch", str(exc)) from None
+        elif pins and not gpus["hardware"] and self.settings.indexes[:1] == [pip_settings.DEFAULT_INDEX]:
+            # PyPI's build has gigabytes of CUDA. A machine with its own index may not reach PyTorch's.
+            backend = "cpu"
+        build = [f"torch=={release}+{backend}"] if release and backend not in (None, "cpu") else []
+        try:
+            self._create()
+            self._install(self.recipe.packages, build, [f"--torch-backend={backend}"] if backend else [])
+        except InstallationError as exc:
+            raise InstallationError(exc.cause, f"its GPU needs {build[0]}, and {exc}") if build else exc from None
+        return self._test()
+
+    def _create(self, *options: str) -> pathlib.Path:
+        """Replace the folder with an empty environment, and return the folder of its packages."""
+        program, required = uv.provide(self.path.parent, self.settings), self.recipe.required_python
+        shutil.rmtree(self.path, ignore_errors=True)
+        python = [self.base["path"]] if self.base else [pythons.preferred(required), "--managed-python"]
+        if not self.base:
+            problem = f"{pythons.describe_mismatch(self.recipe.pythons, python[0])}, and uv can't download one"
+            download = [program, "python", "install", "--no-bin", python[0]]
+            try:
+                self.programs.run(download, "python", problem, LONG_TIMEOUT)
+            except InstallationError as exc:
+                if exc.cause == "disk":
+                    raise
+                raise InstallationError("python", f"{exc}. Install one with `{pythons.INSTALL_COMMAND}`") from None
+        creation = [program, "venv", "--no-project", "--no-python-downloads", *options, "--python", *python]
+        self.programs.run([*creation, str(self.path)], "python", "the environment can't be created", _TIMEOUT)
+        (packages,) = self.path.glob("lib/python*/site-packages")
+        module = environment_programs.REAL_PATH_MODULE
+        _write_lines(packages / f"{module}.py", [environment_programs.REAL_PATH])
+        _write_lines(packages / f"{module}.pth", [f"import {module}; {module}.pin()"])
+        return packages
+
+    def _install(self, packages: Packages, pins: list[str], options: t.Sequence[str] = ()) -> None:
+        _write_lines(self.path / REQUIREMENTS, packages.requirements)
+        _write_lines(self.path / _CONSTRAINTS, [*packages.constraints, *pins])
+        files = ["--requirements", str(self.path / REQUIREMENTS), "--constraints", str(self.path / _CONSTRAINTS)]
+        argv = [uv.provide(self.path.parent, self.settings), "pip", "install", "--python", str(self.path), *files]
+        argv += [*options, *([] if self.settings.indexes else ["--no-index"])]
+        self.programs.run(argv, "packages", "uv can't install the requirements", LONG_TIMEOUT)
+
+    def _test(self) -> str:
+        gpus = self.recipe.gpus
+        device = "cpu" if not gpus["are_needed"] else "busy" if gpus["are_busy"] else "cuda"
+        problem = f"an optimizer can't make a step on the {'GPU' if gpus['are_needed'] else 'CPU'}"
+        return self._python(environment_programs.OPTIMIZER_STEP, problem, device)
+
+    def _python(self, program: str, problem: str, *arguments: str) -> str:
+        """Return the last line that a program prints."""
+        argv = [str(self.path / "bin/python"), "-c", program, *arguments]
+        return self.programs.run(argv, "pytorch", problem, _TIMEOUT).rpartition("\n")[2]
 
 
 def _write_lines(path: pathlib.Path, lines: t.Iterable[str]) -> None:
     path.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
-
-
-def read_requirements(folder: pathlib.Path, names: t.Iterable[str]) -> list[str]:
-    """Return the lines of the requirements files, and of the files that they include. Raises InstallationError."""
-    lines: list[str] = []
-    pending, seen = [folder / name for name in names], set()
-    while pending:
-        path = pending.pop(0).resolve()
-        if not path.is_file():
-            raise InstallationError("packages", f"{path} does not exist")
-        for line in [] if path in seen else path.read_text(encoding="utf-8-sig").replace("\\\n", " ").splitlines():
-            if included := _INCLUDE.match(line):
-                pending.append(path.parent / included[1])
-            else:
-                lines.append(line)
-        seen.add(path)
-    return lines

@@ -5,24 +5,29 @@
 
 from __future__ import annotations
 
+import contextlib
+import fcntl
 import os
+import pathlib
 import re
 import subprocess
+import time
 import typing as t
 
 from .._node import secrets
 from .layout import ReleaseError
 
 FailureCause = t.Literal["folder", "disk", "network", "access", "revision", "python", "packages", "pytorch", "other"]
+LONG_TIMEOUT = 3600.0
 _QUOTED_LINES = 4
-# The first match wins, because git and pip end with a general error whatever has caused it.
+# The first match wins, because git and uv end with a general error whatever has caused it.
 _CAUSES: tuple[tuple[FailureCause, str], ...] = (
     ("disk", r"No space left on device|Disk quota exceeded"),
-    ("python", r"requires a different Python|python version:.*?\s(\S+) Requires-Python.* requirement \S+==\1\s"),
+    ("python", r"current Python version \(\S+\) does not satisfy|no wheels with a matching Python"),
     (
         "network",
         r"Could not resolve host|Failed to connect|Connection (refused|reset|timed out)|Network is unreachable|"
-        r"No route to host|Max retries exceeded|Read timed out|Retry\(total=0",
+        r"No route to host|error sending request|network timeout|operation timed out",
     ),
 )
 
@@ -38,6 +43,22 @@ class InstallationError(ReleaseError):
 def cause_of(output: str, default: FailureCause) -> FailureCause:
     """Return the cause that a program's output or an error message shows."""
     return next((cause for cause, pattern in _CAUSES if re.search(pattern, output, re.DOTALL)), default)
+
+
+@contextlib.contextmanager
+def locked(folder: pathlib.Path) -> t.Iterator[int]:
+    """Create a folder, and yield its lock once the programs of any earlier run have exited."""
+    folder.mkdir(parents=True, exist_ok=True)
+    deadline = time.monotonic() + LONG_TIMEOUT
+    with open(folder / "lock", "ab") as lock:
+        while True:
+            with contextlib.suppress(BlockingIOError):
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                break
+            if time.monotonic() > deadline:
+                raise InstallationError("other", f"a program of an earlier installation still holds {lock.name}")
+            time.sleep(0.5)
+        yield lock.fileno()
 
 
 class Programs(t.NamedTuple):
@@ -73,8 +94,10 @@ class Programs(t.NamedTuple):
 def _quote(output: str) -> str:
     """Return the lines of a program's output that state its error."""
     if "Traceback (most recent call last)" in output:
-        lines = output.splitlines()[-1:]
+        # PyTorch's errors have their cause in the first of several lines.
+        lines = re.findall(r"^[\w.]*(?:Error|Exception)\b.*", output, re.MULTILINE)[-1:] or output.splitlines()[-1:]
     else:
-        # pip marks its errors. Anything that git prints after an empty line is general advice.
-        lines = re.findall(r"^ERROR: .*", output, re.MULTILINE) or output.partition("\n\n")[0].splitlines()
+        # uv marks its errors. Anything that git prints after an empty line is general advice.
+        marked = re.findall(r"^(?:error|  cause): (.*)", output, re.MULTILINE) if "\n  cause: " in output else []
+        lines = marked[:1] + marked[1:][-1:] or output.partition("\n\n")[0].splitlines()
     return secrets.mask_text(" / ".join(line.strip()[:300] for line in lines[-_QUOTED_LINES:])).rstrip(".")

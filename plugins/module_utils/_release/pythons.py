@@ -9,10 +9,16 @@ import operator
 import re
 import typing as t
 
+from .._ringrift.launch import PYTHONS_WITH_WHEELS
 from .pytorch import parse_version
 
 # This file in the orchestrator's folder has `requires-python`.
 PROJECT_FILE = "pyproject.toml"
+# Ubuntu 22.04 is the usual image without a fitting Python, and its own `python3.11` is a release candidate.
+INSTALL_COMMAND = (
+    "apt-get update && apt-get install -y software-properties-common && add-apt-repository -y ppa:deadsnakes/ppa "
+    "&& apt-get install -y python3.12"
+)
 _REQUIREMENT = re.compile(r"""^requires-python\s*=\s*["']([0-9<>=!~.,* ]{1,80})["']""", re.MULTILINE)
 _CLAUSE = re.compile(r"([<>=!~]=|[<>])\s*([0-9.]+?)(\.\*)?\s*(?:,|$)")
 _OPERATORS = {
@@ -25,8 +31,8 @@ class MachinePython(t.TypedDict):
     """An interpreter of a machine."""
 
     path: str
+    # A version that was not released has a suffix, as in `3.11.0rc1`.
     version: str
-    has_venv: bool
     # The folder from which it imports PyTorch.
     torch_folder: str | None
 
@@ -50,13 +56,27 @@ def meets(version: str, required: str) -> bool:
     return True
 
 
-def choose(pythons: t.Sequence[MachinePython], required: str) -> MachinePython | None:
-    """Return the first interpreter that meets the requirement. One with `venv`, and then with PyTorch, is preferred."""
-    fitting = [python for python in pythons if meets(python["version"], required)]
-    return min(fitting, key=lambda python: (not python["has_venv"], not python["torch_folder"]), default=None)
+def preferred(required: str) -> str:
+    """Return the versions that meet a requirement and have wheels, or the requirement itself if none does."""
+    both = ",".join(filter(None, [required.replace(" ", ""), PYTHONS_WITH_WHEELS]))
+    if not any(meets(f"3.{minor}.99", both) for minor in range(100)):
+        return required
+    return PYTHONS_WITH_WHEELS if required in PYTHONS_WITH_WHEELS.split(",") else both
+
+
+def choose(pythons: t.Sequence[MachinePython], required: str, is_named: bool = False) -> MachinePython | None:
+    """Return the first released interpreter that fits, and prefer one with PyTorch.
+
+    One that the operator has named only has to meet the requirement.
+    """
+    versions = required if is_named else preferred(required)
+    released = [python for python in pythons if re.fullmatch(r"[0-9.]+", python["version"])]
+    fitting = [python for python in released if meets(python["version"], versions)]
+    return min(fitting, key=lambda python: not python["torch_folder"], default=None)
 
 
 def describe_mismatch(pythons: t.Sequence[MachinePython], required: str) -> str:
     """Return why none of the interpreters fits."""
     versions = ", ".join(dict.fromkeys(python["version"] for python in pythons))
-    return f"it has Python {versions}, and RingRift needs {required}" if versions else "it has no usable Python"
+    needed = f"a released Python {required}".strip()
+    return f"it has Python {versions}, but RingRift needs {needed}" if versions else "it has no usable Python"

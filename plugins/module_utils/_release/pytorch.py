@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Chooses the pip arguments that install a build of PyTorch that can use NVIDIA GPUs. The functions are pure.
+"""Chooses a build of PyTorch that can use a machine's NVIDIA GPUs. The functions are pure.
 
 For aarch64 machines such as the GH200, PyPI has no such build before version 2.11. On those machines, pip silently
 installs a build without CUDA.
@@ -47,6 +47,9 @@ BUILDS = (
     Build((12, 1), "2.1.0", "2.5.1", on_arm=False),
     Build((11, 8), "2.0.0", "2.7.1", on_arm=False),
 )
+# Each pair is the first release for which PyPI has a build for this CUDA version, newest first. Only the first of these
+# also applies to aarch64.
+ON_PYPI = (((2, 11), (13, 0)), ((2, 8), (12, 8)), ((2, 7), (12, 6)), ((2, 5), (12, 4)), ((2, 1), (12, 1)))
 
 
 class Hardware(t.NamedTuple):
@@ -113,6 +116,36 @@ def matching_build(version: str, machine: str, gpus: t.Sequence[Hardware]) -> li
         return None
     release, name = min(candidates, key=lambda candidate: [abs(new - old) for new, old in zip(candidate[0], current)])
     return [f"torch=={format_version(release)}+{name}", "--index-url", f"{INDEXES}/{name}"]
+
+
+def backend(version: str, machine: str, gpus: t.Sequence[Hardware]) -> str | None:
+    """Return the name of PyTorch's index with the build of a release for these GPUs, or None if PyPI's suits them.
+
+    An empty version stands for the newest release. Raises LookupError with the reason if no build does.
+    """
+    release, is_arm = (*parse_version(version or "99"), 0, 0, 0)[:3], machine == "aarch64"
+    on_pypi = next((cuda for first, cuda in ON_PYPI[: 1 if is_arm else None] if release >= first), None)
+    builds: list[tuple[Version, str | None]] = [(on_pypi, None)] if on_pypi else []
+    for build in BUILDS:
+        exists = not version or parse_version(build.first) <= release <= (parse_version(build.last) or release)
+        if exists and (not is_arm or (build.on_arm and format_version(release) not in build.not_on_arm)):
+            builds.append((build.cuda, f"cu{build.cuda[0]}{build.cuda[1]}"))
+    drivers, reasons = [], []
+    for cuda, name in builds:
+        reason = next(filter(None, (missing_kernels(release, cuda, gpu) for gpu in gpus)), None)
+        driver = next(filter(None, (required_driver(cuda, gpu) for gpu in gpus)), None)
+        if reason:
+            reasons.append(reason)
+        elif driver:
+            drivers.append(driver)
+        else:
+            return name
+    subject = f"PyTorch {version}".strip()
+    if not drivers:
+        raise LookupError(": ".join([f"{subject} has no build for this GPU on {machine}", *reasons[:1]]))
+    oldest = min(gpu.driver[0] for gpu in gpus if gpu.driver)
+    installed = f"driver {oldest}" if oldest else "no driver that works"
+    raise LookupError(f"{subject} needs driver {min(drivers)} or later for this GPU, and the machine has {installed}")
 
 
 def pip_options(machine: str, has_gpu: bool) -> list[str]:

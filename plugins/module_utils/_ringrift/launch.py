@@ -60,6 +60,9 @@ SWIM_PACKAGE = "swim"
 # These consensus modes use Raft.
 RAFT_MODES: tuple[t.Literal["raft", "hybrid"], ...] = ("raft", "hybrid")
 
+# The pinned NumPy and SciPy only have wheels for these versions of Python.
+PYTHONS_WITH_WHEELS = ">=3.11,<3.14"
+
 # The orchestrator looks for its seeds in these variables.
 SEED_LISTS = (
     "RINGRIFT_P2P_BOOTSTRAP_SEEDS",

@@ -120,7 +120,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "RingRift can't be installed, because the machine lacks programs or Tailscale",
         "Install them. Then run this again.",
-        first=node_command("apt-get install -y git lsof procps python3-venv rsync", "changes"),
+        first=node_command("apt-get install -y git lsof procps rsync", "changes"),
     ),
     "NO_ORCHESTRATOR.no_repository": Entry(
         "high",
@@ -161,14 +161,13 @@ CAUSES: dict[Cause, Entry] = {
         "the repository lacks the code", "Push the commit, or set `orchestrator_revision` or `orchestrator_repository`."
     ),
     "NO_ORCHESTRATOR.python": _cannot_install(
-        "the machine has no fitting Python",
-        "Install a fitting Python with its module `venv`, and set `orchestrator_python` to its path.",
+        "the machine has no fitting Python", "Install one, and correct `orchestrator_python` if you have set it."
     ),
     "NO_ORCHESTRATOR.packages": _cannot_install(
-        "pip refuses its requirements", "Commit corrected ones, or name others in `orchestrator_requirements_files`."
+        "its requirements can't be met", "Commit corrected ones, or name others in `orchestrator_requirements_files`."
     ),
     "NO_ORCHESTRATOR.pytorch": _cannot_install(
-        "PyTorch does not compute on the machine",
+        "PyTorch can't train on the machine",
         "Check the driver with `nvidia-smi`, or rent an image whose driver and PyTorch fit RingRift's requirements.",
     ),
     "NO_ORCHESTRATOR.worker": _NOT_INSTALLED,

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # One call does all of this, because it holds a lock on the node from the first step to the last.
-- name: Clone RingRift, build its virtual environment, and send an array through the GPU
+- name: Clone RingRift, build its virtual environment, and test that with an optimizer
   ringrift.p2p.node_step:
     step: install
   become: true

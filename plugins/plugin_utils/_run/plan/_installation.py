@@ -10,7 +10,7 @@ import typing as t
 
 from ....module_utils._node import address
 from ....module_utils._observation.schema import EmptyMachine, Observation, Origin
-from ....module_utils._release import new_checkout, pythons, pytorch
+from ....module_utils._release import new_folder, pythons
 from ....module_utils._release.layout import ENVIRONMENT
 from ....module_utils._release.new_programs import FailureCause
 from ....module_utils._ringrift.launch import TOKEN_VARIABLE
@@ -22,9 +22,8 @@ from ..._diagnosis.node import _tailscale
 from ..._facts import _facts
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
-from ..._hosts_file import _gpu_roles
 from ..request._controller import Code
-from . import _cluster_token
+from . import _cluster_token, _environments
 from ._survey import Survey
 
 # The orchestrator's folder in RingRift's repository.
@@ -172,8 +171,8 @@ def _obstacles(
     is_usual_code = code is not None and installation["revision"] == code.commit
     # Another revision may need another Python, which the node then finds out.
     required_python = code.origin["required_python"] if code and is_usual_code else ""
-    python, is_today = pythons.choose(installation["pythons"], required_python), bool(code and code.has_access_policy)
-    found = list(filter(None, [_missing_tools(name, machine, python, is_today, survey)]))
+    is_today = bool(code and code.has_access_policy)
+    found = list(filter(None, [_missing_tools(name, machine, is_today, survey)]))
     if code and code.problem and is_usual_code:
         found.append(_findings.make("NO_ORCHESTRATOR.revision", name, [code.problem]))
     has_own_token = settings["cluster_token"] or survey.observations[name]["token"]["configured"]
@@ -182,23 +181,19 @@ def _obstacles(
         found.append(
             _findings.make("NO_ORCHESTRATOR.token", name, ["the controller does not have the cluster's token"])
         )
-    if python is None:
+    if installation["is_python_named"] and not pythons.choose(installation["pythons"], required_python, True):
         reason = pythons.describe_mismatch(installation["pythons"], required_python)
-        where = f" (orchestrator_python is {settings['python']})" if "python" in settings["asked"] else ""
-        found.append(_findings.make("NO_ORCHESTRATOR.python", name, [f"{reason}{where}"]))
+        evidence = [f"{reason} (orchestrator_python is {settings['python']})"]
+        found.append(_findings.make("NO_ORCHESTRATOR.python", name, evidence))
     if machine["unknown_files"] and settings["path"] == survey.observations[name]["orchestrator"]["path"]:
-        reason = new_checkout.describe_unknown_files(installation["root"], machine["unknown_files"])
+        reason = new_folder.describe_unknown_files(installation["root"], machine["unknown_files"])
         found.append(_findings.make("NO_ORCHESTRATOR.folder", name, [reason]))
     return found
 
 
-def _missing_tools(
-    name: str, machine: EmptyMachine, python: pythons.MachinePython | None, needs_tailscale: bool, survey: Survey
-) -> Finding | None:
+def _missing_tools(name: str, machine: EmptyMachine, needs_tailscale: bool, survey: Survey) -> Finding | None:
     """Return a finding that names the programs that the machine lacks, with one command that installs them."""
     packages = {program: _PACKAGES[program] for program in machine["missing_programs"] if program in _PACKAGES}
-    if python and not python["has_venv"]:
-        packages["venv"] = f"python{pytorch.format_version(pytorch.parse_version(python['version'])[:2])}-venv"
     commands = [f"apt-get update && apt-get install -y {' '.join(packages.values())}"] if packages else []
     evidence = [f"it lacks {', '.join(packages)}"] if packages else []
     observation = survey.observations[name]
@@ -228,7 +223,6 @@ def _plan(
     folder = posixpath.join(root, subfolder).rstrip("/")
     # The setting may also name the interpreter that the installation creates.
     names_base = "python" in settings["asked"] and not settings["python"].startswith(f"{folder}/{ENVIRONMENT}/")
-    has_gpu = _gpu_roles.should_work(survey.cluster["hosts"][name])
     return {
         "root": root,
         "folder": folder,
@@ -237,7 +231,7 @@ def _plan(
         "omits_credential": bool(origin and origin["has_credential"] and not settings["repository"]),
         "revision": settings["revision"] if "revision" in settings["asked"] else commit or "HEAD",
         "pythons": [item for item in machine["pythons"] if item["path"] == settings["python"] or not names_base],
+        "is_python_named": names_base,
         "requirements": list(settings["requirements_files"]),
-        "pip_options": pytorch.pip_options(survey.observations[name]["machine"], has_gpu),
-        "needs_cuda": has_gpu,
+        "gpus": _environments.gpus(survey.cluster["hosts"][name], survey.observations[name]),
     }

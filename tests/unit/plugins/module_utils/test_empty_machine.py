@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
@@ -52,6 +53,21 @@ def test_an_unfinished_installation_is_no_orchestrator(tmp_path):
         "is_unfinished": True,
         "unknown_files": [],
     }
+
+
+def test_the_probe_works_without_ssl_which_a_check_does_not_load(tmp_path):
+    program = f"""
+import sys
+sys.modules["ssl"] = None
+from {empty_machine.__package__} import empty_machine, observed_node
+empty_machine.probe(observed_node.ObservedNode({{"node_id": "new"}}, observed_node.Files({str(tmp_path)!r})))
+"""
+    subprocess.run([sys.executable, "-c", program], check=True, env={"PYTHONPATH": ":".join(sys.path)})
+
+
+def test_a_release_candidate_is_reported_as_one():
+    program = f"import sys; sys.version_info = (3, 11, 0, 'candidate', 1){empty_machine._PROGRAM}"
+    assert '"3.11.0rc1"' in subprocess.check_output([sys.executable, "-c", program], text=True)
 
 
 def test_an_installation_that_the_operator_has_finished_and_started_is_not_continued(tmp_path):

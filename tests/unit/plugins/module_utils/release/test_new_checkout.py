@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An installation on an empty machine, with real git, venv and pip, and local packages."""
+"""An installation on an empty machine, with real git and uv, and local packages."""
 
 from __future__ import annotations
 
@@ -11,123 +11,19 @@ import functools
 import http.server
 import os
 import signal
-import subprocess
 import sys
 import threading
 import time
-import zipfile
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout, new_programs, pythons
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import BASE_PYTHON, UNFINISHED
-from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import SCRIPT
-
-NUMPY = "__version__ = {!r}\nones = lambda shape, dtype: 1\nallclose = lambda actual, expected: actual == expected\n"
-# The product of two matrices of ones has twos.
-TORCH = """
-import types, numpy as arrays
-__version__, HAS_GPU, PRODUCT = {!r}, {}, {}
-cuda = types.SimpleNamespace(is_available=lambda: HAS_GPU)
-class Tensor:
-    to = cpu = __matmul__ = lambda self, *other: self
-    numpy = lambda self: PRODUCT
-def from_numpy(array):
-    if __version__ < "2.3" and arrays.__version__ >= "2":
-        raise RuntimeError("Numpy is not available")
-    return Tensor()
-"""
-
-
-def package_files(name, version, source="", requires=()):
-    metadata = [f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"]
-    metadata += [f"Requires-Dist: {requirement}\n" for requirement in requires]
-    return {
-        f"{name}/__init__.py": source,
-        f"{name}-{version}.dist-info/METADATA": "".join(metadata),
-        f"{name}-{version}.dist-info/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
-        f"{name}-{version}.dist-info/RECORD": "",
-    }
-
-
-def write_files(folder, files):
-    for name, content in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(content)
-
-
-def git(folder, *arguments):
-    identity = ["-c", "user.name=Test", "-c", "user.email=test@example.invalid"]
-    return subprocess.check_output(["git", *identity, "-C", str(folder), *arguments], text=True).strip()
-
-
-class Machine:
-    """An empty machine with PyTorch 2.7.0, an origin that pins 2.9.1, and an index that has only the latter."""
-
-    def __init__(self, folder):
-        self.folder, self.origin, self.root = folder, folder / "origin", folder / "ringrift"
-        self.service = self.root / "ai-service"
-        self.give_torch("2.7.0")
-        (folder / "index").mkdir()
-        self.publish("torch", "2.9.1", TORCH.format("2.9.1", True, 2))
-        self.publish("numpy", "2.2.6", NUMPY.format("2.2.6"))
-        self.publish("trainer", "1.0", requires=["torch>=2"])
-        self.origin.mkdir()
-        git(self.origin, "init", "--quiet", "--initial-branch=main")
-        files = {SCRIPT: "", "config/shipped.yaml": "", "requirements.txt": "-r more.txt\nnumpy==2.2.6\n"}
-        commit = self.commit({**files, "more.txt": "Torch==2.9.1  # pinned\ntrainer\n"})
-        self.commit({"newer.py": ""})
-        version = ".".join(map(str, sys.version_info[:3]))
-        self.python = {"path": sys.executable, "version": version, "has_venv": True}
-        self.installation = {
-            "root": str(self.root),
-            "folder": str(self.service),
-            "repository": str(self.origin),
-            "revision": commit,
-            "pythons": [{**self.python, "torch_folder": str(folder / "machine")}],
-            "requirements": ["requirements.txt"],
-            "pip_options": [],
-            "needs_cuda": True,
-        }
-
-    def give_torch(self, version, has_gpu=True, product=2):
-        write_files(self.folder / "machine", package_files("torch", "2.7.0", TORCH.format(version, has_gpu, product)))
-
-    def publish(self, name, version, source="", requires=()):
-        with zipfile.ZipFile(self.folder / "index" / f"{name}-{version}-py3-none-any.whl", "w") as wheel:
-            for path, content in package_files(name, version, source, requires).items():
-                wheel.writestr(path, content)
-
-    def commit(self, files):
-        write_files(self.origin / "ai-service", files)
-        git(self.origin, "add", "--all")
-        git(self.origin, "commit", "--quiet", "--message=Change")
-        return git(self.origin, "rev-parse", "HEAD")
-
-    def install(self, credential=None, **changes):
-        return new_checkout.run({**self.installation, **changes}, credential)
-
-    def clone(self, credential=None, **changes):
-        """Run an installation that ends after git, because the machine has no Python."""
-        return self.install(credential, pythons=[], **changes)
-
-    def torch_version(self):
-        program = "import torch, trainer; print(torch.__version__)"
-        return subprocess.check_output([self.service / "venv/bin/python", "-c", program], text=True).strip()
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import BASE_PYTHON, STORE, UNFINISHED
+from ansible_collections.ringrift.p2p.tests.support.rented_machine import Machine, git, program, torch, write_files
 
 
 @pytest.fixture
 def machine(tmp_path, monkeypatch):
-    for name, value in {"CONFIG_FILE": os.devnull, "NO_INDEX": "1", "FIND_LINKS": str(tmp_path / "index")}.items():
-        monkeypatch.setenv(f"PIP_{name}", value)
-    monkeypatch.setenv("no_proxy", "*")
-    monkeypatch.delenv("GIT_SSH_COMMAND", raising=False)
-    return Machine(tmp_path)
-
-
-def program(path, script):
-    path.write_text(f"#!/bin/sh\n{script}\n")
-    path.chmod(0o755)
-    return str(path)
+    return Machine(tmp_path, monkeypatch)
 
 
 @pytest.mark.slow
@@ -138,6 +34,7 @@ def test_a_machine_gets_a_plain_checkout_and_keeps_its_pytorch_and_its_data(mach
     assert machine.torch_version() == "2.7.0"
     assert git(machine.root, "rev-parse", "HEAD") == commit
     assert git(machine.root, "status", "-sb", "--untracked-files=no") == "## main...origin/main [behind 1]"
+    assert "venv" not in git(machine.root, "status", "--short")
     assert sorted(os.listdir(machine.root)) == [".git", "ai-service"]
     assert (machine.service / "logs/p2p.log").read_text() == "earlier"
     assert (machine.service / "venv" / BASE_PYTHON).read_text() == f"{sys.executable}\n"
@@ -146,30 +43,31 @@ def test_a_machine_gets_a_plain_checkout_and_keeps_its_pytorch_and_its_data(mach
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("fault", ["old NumPy", "no GPU", "wrong result", "conflict"])
+@pytest.mark.parametrize("fault", ["old NumPy", "no GPU", "wrong result", "no optimizer", "conflict"])
 def test_a_pytorch_that_does_not_work_is_replaced_in_the_environment_only(machine, fault):
-    machine.give_torch("2.1.0" if fault == "old NumPy" else "2.7.0", fault != "no GPU", 2 - (fault == "wrong result"))
+    gradient = {"wrong result": 3, "no optimizer": None}.get(fault, 4)
+    machine.give_torch("2.1.0" if fault == "old NumPy" else "2.7.0", has_gpu=fault != "no GPU", gradient=gradient)
     if fault == "conflict":
         machine.publish("trainer", "1.0", requires=["torch>=2.9"])
     own = (machine.folder / "machine/torch/__init__.py").read_text()
     result = machine.install()
     assert not result.get("failed"), result
-    assert machine.torch_version() == "2.9.1"
+    assert machine.torch_version() == "2.13.0"
     assert (machine.folder / "machine/torch/__init__.py").read_text() == own
 
 
 @pytest.mark.slow
 def test_an_environment_that_does_not_compute_is_unfinished_and_is_rebuilt(machine):
     machine.give_torch("2.1.0")
-    machine.publish("torch", "2.9.1", TORCH.format("2.9.1", False, 2))
+    machine.publish("torch", "2.13.0", torch("2.13.0", has_gpu=False))
     result = machine.install()
     assert result["cause"] == "pytorch"
     assert "finds no GPU. With the machine's own PyTorch" in result["msg"]
     assert result["msg"].endswith("Numpy is not available")
     assert result["done"] == [f"left an unfinished installation in {machine.root}"]
 
-    # pip would take the package for installed, because its metadata are there.
-    next(machine.service.glob("venv/lib/*/site-packages/numpy/__init__.py")).write_text("")
+    # This also empties the file in uv's cache.
+    next(machine.service.glob(f"{STORE}/*/lib/*/site-packages/numpy/__init__.py")).write_text("")
     machine.give_torch("2.7.0")
     newer = machine.commit({"third.py": ""})
     assert machine.install(revision=newer)["done"] == [f"installed RingRift {newer[:12]} in {machine.root}"]
@@ -179,7 +77,7 @@ def test_an_environment_that_does_not_compute_is_unfinished_and_is_rebuilt(machi
 def test_the_python_has_to_meet_the_requirement_of_the_checkout(machine):
     result = machine.install(revision=machine.commit({"pyproject.toml": 'requires-python = ">=3.99"\n'}))
     assert result["cause"] == "python"
-    assert result["msg"] == f"it has Python {machine.python['version']}, and RingRift needs >=3.99"
+    assert result["msg"] == f"it has Python {machine.python['version']}, but RingRift needs a released Python >=3.99"
 
 
 @pytest.mark.parametrize(
@@ -201,17 +99,17 @@ def test_a_requirement_is_read_as_pip_reads_it(version, required, fits):
 
 
 def test_a_fitting_python_wins_over_one_with_pytorch():
-    system = {"path": "system", "version": "3.10.1", "has_venv": True, "torch_folder": "/usr/lib"}
-    plain = {"path": "plain", "version": "3.12.1", "has_venv": True, "torch_folder": None}
+    system = {"path": "system", "version": "3.10.1", "torch_folder": "/usr/lib"}
+    plain = {"path": "plain", "version": "3.12.1", "torch_folder": None}
     conda = {**plain, "path": "conda", "torch_folder": "/opt/conda/lib"}
     assert pythons.choose([system, plain], ">=3.11") == plain
     assert pythons.choose([system, plain, conda], ">=3.11") == conda
 
 
 def test_programs_get_a_temporary_folder_beside_the_environment(machine):
-    python = program(machine.folder / "python", 'echo "$TMPDIR" >&2; test -d "$TMPDIR" && exit 1')
-    result = machine.install(pythons=[{**machine.python, "path": python, "torch_folder": None}])
-    assert result["msg"].endswith(f"{machine.root / UNFINISHED}/tmp")
+    python = program(machine.folder / "python", f'test -d "$TMPDIR" && echo "$TMPDIR" >{machine.folder}/seen')
+    machine.install(pythons=[{**machine.python, "path": python, "torch_folder": None}])
+    assert (machine.folder / "seen").read_text() == f"{machine.service / STORE}/tmp\n"
 
 
 def test_a_program_that_survives_its_run_holds_the_lock(machine):
@@ -229,11 +127,11 @@ def test_a_program_that_survives_its_run_holds_the_lock(machine):
                 time.sleep(0.05)
             os.kill(child, signal.SIGKILL)
             os.waitpid(child, 0)
-            second = pool.submit(machine.clone)
+            second = pool.submit(machine.install)
             assert not concurrent.futures.wait([second], timeout=1.5).done
         finally:
             release.touch()
-        assert second.result(60)["cause"] == "python"
+        assert not second.result(60).get("failed")
 
 
 def test_only_the_user_can_read_the_credential_and_updates_still_have_it(machine):
@@ -291,12 +189,12 @@ def test_a_commit_that_the_repository_lacks_is_the_cause(machine):
     ("output", "cause"),
     [
         ("OSError: [Errno 28] No space left on device", "disk"),
-        ("WARNING: Retrying (Retry(total=0, connect=None))\nERROR: No matching distribution found", "network"),
-        ("python version: 2.3 Requires-Python >=3.11\nERROR: satisfies the requirement numpy==2.3 (from", "python"),
-        ("python version: 2.3 Requires-Python >=3.11\nERROR: satisfies the requirement numpy==1.99 (from", "packages"),
+        ("error: Failed to fetch: https://pypi.org/simple/numpy/\n  cause: error sending request for url", "network"),
+        ("  cause: Because the current Python version (3.11.2) does not satisfy Python>=3.12 and numpy", "python"),
+        ("  cause: Because there is no version of numpy==1.99 and you require numpy==1.99", "packages"),
     ],
 )
-def test_the_output_of_pip_shows_the_cause(output, cause):
+def test_the_output_of_uv_shows_the_cause(output, cause):
     assert new_programs.cause_of(output, "packages") == cause
 
 

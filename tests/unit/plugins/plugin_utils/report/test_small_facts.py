@@ -56,7 +56,7 @@ def test_an_empty_machine_has_no_other_token():
     for name, item in empty(observed, "nebius-6").items():
         if name == "nebius-6":
             machine = {"missing_programs": [], "is_unfinished": False}
-            python = {"has_venv": True, "version": "3.11", "torch_folder": None, "path": "/usr/bin/python3"}
+            python = {"version": "3.11", "torch_folder": None, "path": "/usr/bin/python3"}
             item["observation"]["orchestrator"]["empty_machine"] = {**machine, "python": python}
         else:
             item["observation"]["token"].update(fingerprint="0123", configured=True)

@@ -9,7 +9,7 @@ import json
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_folder
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _uninstall_text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _typed_variables
@@ -65,7 +65,7 @@ def test_an_installation_accepts_the_releases_and_what_they_have_shared(tmp_path
         (tmp_path / name).mkdir(parents=True)
     manifest = {"release": "1", "kind": kind, "shared": ["data", "results/all"]}
     (tmp_path / "releases/1/RELEASE.json").write_text(json.dumps(manifest))
-    assert new_checkout.unknown_files(Files("/"), str(tmp_path), str(tmp_path)) == sorted(unknown)
+    assert new_folder.unknown_files(Files("/"), str(tmp_path), str(tmp_path)) == sorted(unknown)
 
 
 @pytest.mark.parametrize(

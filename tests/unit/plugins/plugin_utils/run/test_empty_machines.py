@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Gpu, Gpus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _checkout_update, _node_settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
@@ -79,7 +81,7 @@ def rented(observed):
         if name != FRESH:
             origin = {"url": URL, "has_credential": False, "subfolder": "ai-service", "required_python": ">=3.11"}
             item["observation"]["orchestrator"].update(origin=origin, revision=COMMIT)
-    python = {"path": "/usr/bin/python3", "version": "3.12", "has_venv": True, "torch_folder": "/usr/lib/python3"}
+    python = {"path": "/usr/bin/python3", "version": "3.12", "torch_folder": "/usr/lib/python3"}
     software(observed)["empty_machine"] = {
         "missing_programs": [],
         "pythons": [python],
@@ -112,7 +114,7 @@ def test_a_new_machine_gets_the_clusters_code_without_a_lease(rented):
     assert not judgement["lease"]
     assert _plan_text.installations(judgement) == [f"install  {FRESH}: RingRift {COMMIT[:12]} from {URL}"]
     installation = installation_of(judgement)
-    assert installation["needs_cuda"]
+    assert installation["gpus"]["are_needed"]
 
 
 def test_a_commit_that_only_workers_run_is_not_chosen(rented):
@@ -159,16 +161,13 @@ def test_there_is_no_built_in_repository(rented):
 
 def test_everything_that_the_machine_lacks_is_named_at_once(rented):
     machine = software(rented)["empty_machine"]
-    machine["missing_programs"], machine["pythons"][0]["has_venv"] = ["git", "pgrep"], False
+    machine["missing_programs"] = ["git", "pgrep"]
     port = {"addresses": ["100.64.0.1:8770"], "has_proxy": False, "errors": ["no route"]}
     rented[FRESH]["observation"]["leader_ports"] = {"hetzner-0": port}
     judgement = judge(rented)
     assert "installations" not in judgement
-    assert judgement["refused"][FRESH][0] == "it lacks git, pgrep, venv"
-    assert (
-        "apt-get install -y git procps python3.12-venv && curl -fsSL https://tailscale.com"
-        in finding_of(judgement)["first"]
-    )
+    assert judgement["refused"][FRESH][0] == "it lacks git, pgrep"
+    assert "apt-get install -y git procps && curl -fsSL https://tailscale.com" in finding_of(judgement)["first"]
 
 
 @pytest.mark.parametrize(
@@ -213,11 +212,30 @@ def test_the_operators_interpreter_is_the_base_of_the_environment_which_later_ru
         assert _node_settings.node_settings(given, host, rented[FRESH]["observation"])["python"] == used
 
 
-def test_a_python_that_is_too_old_is_named_with_the_other_obstacles(rented):
+def test_a_machine_without_a_fitting_python_is_installed(rented):
+    software(rented)["empty_machine"]["pythons"][0]["version"] = "3.10.12"
+    assert not installation_of(judge(rented))["is_python_named"]
+
+
+@pytest.mark.parametrize(
+    ("used", "only_orchestrator", "is_busy"), [(4, False, False), (900, True, False), (900, False, True)]
+)
+def test_the_installation_knows_the_driver_and_whether_a_job_holds_the_gpu(rented, used, only_orchestrator, is_busy):
+    gpu = {**empty_record(Gpu), "name": "H100", "used_mib": used, "driver": "570.1", "compute_capability": "9.0"}
+    gpus = {**empty_record(Gpus), "present": True, "found": [gpu], "only_orchestrator": only_orchestrator}
+    rented[FRESH]["observation"]["gpus"] = gpus
+    expected = {"hardware": [["570.1", "9.0"]], "are_needed": True, "are_busy": is_busy}
+    assert installation_of(judge(rented))["gpus"] == expected
+
+
+def test_the_operators_python_that_is_too_old_is_named_with_the_other_obstacles(rented):
     machine = software(rented)["empty_machine"]
     machine["missing_programs"], machine["pythons"][0]["version"] = ["lsof"], "3.10.12"
-    judgement = judge(rented)
-    assert judgement["refused"][FRESH] == ["it lacks lsof", "it has Python 3.10.12, and RingRift needs >=3.11"]
+    judgement = judge(rented, given=healthy.given_with(FRESH, orchestrator_python="/usr/bin/python3"))
+    reason = (
+        "it has Python 3.10.12, but RingRift needs a released Python >=3.11 (orchestrator_python is /usr/bin/python3)"
+    )
+    assert judgement["refused"][FRESH] == ["it lacks lsof", reason]
 
 
 @pytest.mark.parametrize(

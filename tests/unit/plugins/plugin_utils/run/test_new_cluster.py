@@ -19,7 +19,7 @@ MAC, LINUX, VOTER, GPU = "mac-studio", "hetzner-0", "vultr-1", "lambda-3"
 NODES = list(healthy.cluster(healthy.hosts_file(4, 3)))
 ORIGIN = {"url": "https://example.invalid/a.git", "has_credential": False, "subfolder": "ai-service"}
 CODE = Code({**ORIGIN, "required_python": ">=3.11"}, "a" * 40, True)
-PYTHON = {"path": "/usr/bin/python3", "version": "3.12.1", "has_venv": True, "torch_folder": None}
+PYTHON = {"path": "/usr/bin/python3", "version": "3.12.1", "torch_folder": None}
 FILE, TOKEN = "/home/admin/token", "of-the-new-cluster"
 CONTROLLER = Controller(token_file=FILE, code=CODE)
 WITH_TOKEN = CONTROLLER._replace(tokens={FILE: TOKEN}, is_token_unused=True)
@@ -109,7 +109,6 @@ def test_one_list_has_all_that_only_the_operator_can_do(rented):
         f"{LINUX}: its tailscale_ip in the hosts file, 100.64.0.1, is not its Tailscale address.",
         f"{VOTER}: it is not on Tailscale, and RingRift only listens there.",
         f"{GPU}: it lacks lsof.",
-        f"{GPU}: it has Python 3.10.2, and RingRift needs >=3.11.",
         f"the hosts file: p2p_voters lacks the leader. Add {MAC}.",
         f"{MAC}: its agent can't start.",
         f"{MAC}: it has saved peers.",

@@ -1,0 +1,10 @@
+---
+minor_changes:
+  - An installation builds its environment with a pinned uv instead of pip, from the index that the machine's pip is set up with. The
+    environment has no pip, and ``ai-service/venv`` is a link to it.
+  - A machine without a released Python 3.11 to 3.13 gets one from uv, and no machine needs the package ``python3-venv``.
+bugfixes:
+  - An installation chooses the build of PyTorch from the driver and the architecture before it downloads anything, or names the driver that is
+    needed.
+  - An installation no longer accepts a release candidate of Python, or one for which the requirements have no wheels.
+  - An environment is tested with a step of an optimizer. A GPU whose memory is full no longer counts against PyTorch, and is reported as untested.

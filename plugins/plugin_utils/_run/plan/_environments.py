@@ -1,0 +1,28 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan the building of a node's virtual environment. Pure."""
+
+from ....module_utils._observation.schema import Observation
+from ....module_utils._release.new_environment import Gpus
+from ..._base._host import Host
+from ..._diagnosis.node import _gpus
+from ..._facts import _services
+from ..._hosts_file import _gpu_roles
+
+
+def gpus(host: Host, observation: Observation) -> Gpus:
+    """Return what decides the build of PyTorch, and where it is tested."""
+    probe = observation["gpus"]
+    found = probe["found"] if probe else []
+    hardware = [[gpu["driver"] or "", gpu["compute_capability"] or ""] for gpu in found]
+    if not found and (probe is None or probe["present"]):
+        # No build suits the version 0 of a driver that does not work.
+        hardware = [["0" if probe and probe["error"] and not probe["timed_out"] else "", ""]]
+    is_used = any((gpu["used_mib"] or 0) >= _gpus.IDLE_MIB for gpu in found)
+    is_held = is_used and not (probe and probe["only_orchestrator"])
+    return {
+        "hardware": hardware,
+        "are_needed": _gpu_roles.should_work(host),
+        "are_busy": is_held or _services.compute(observation),
+    }
