@@ -84,7 +84,7 @@ def test_a_voter_takes_over_and_hands_back(operator):
     run = operator.type(failover)
     assert (status(run), run.failed, cluster.leaders()) == ("done", False, [NEW]), operator.transcript()
     assert operator.processes()[OTHER] == before[OTHER]
-    assert "When mac-studio starts again" in run.report["next"]["why"], operator.transcript()
+    assert "When mac-studio is back, its agent waits" in run.report["next"]["why"], operator.transcript()
 
     Mac(cluster)
     cluster.sleep(120)
