@@ -21,7 +21,7 @@ from ..plugin_utils._hosts_file import _spelling
 from ..plugin_utils._records._run_types import RunPlan
 from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
-from ..plugin_utils._run.check import _open_ports, _probe_plan, _voter_hosts_files
+from ..plugin_utils._run.check import _local_tailscale, _open_ports, _probe_plan, _voter_hosts_files
 from ..plugin_utils._run.mac import _agent_setup, _local_logs, _mac_check, _mac_plan, _new_leader
 from ..plugin_utils._run.plan import (
     _evaluation,
@@ -253,6 +253,9 @@ class _Check:
         cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)
         dropping = {name for name, result in self.observed.items() if result.get("drops_connections")}
         inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed), dropping))
+        if any(result.get("unreachable") for result in self.observed.values()):
+            own_entries = [host for name, host in cluster["hosts"].items() if name in inputs.local_logs]
+            inputs = inputs._replace(tailscale=_local_tailscale.read(own_entries))
         may_run_code = not (state.only_diagnoses or inputs.check_mode or inputs.final or state.first_pass)
         observations, is_setup = _inputs.observations(self.observed), state.request.traits.sets_up
         inputs = inputs._replace(controller=_new_leader.read_controller(cluster, observations, is_setup, may_run_code))

@@ -61,6 +61,7 @@ def parse_tailscale(output: str) -> TailscaleStatus:
         "state": status["BackendState"] if isinstance(status.get("BackendState"), str) else None,
         "addresses": [value for value in addresses if isinstance(value, str)],
         "userspace": not status["TUN"] if isinstance(status.get("TUN"), bool) else None,
+        "lacks_tun": False,
         "expired": this_node.get("Expired") is True,
         "expires": _epoch_seconds(this_node.get("KeyExpiry")),
         "online": this_node["Online"] if isinstance(this_node.get("Online"), bool) else None,
@@ -203,15 +204,17 @@ def tailscale_status(node: ObservedNode) -> TailscaleStatus:
     """Probe whether the Tailscale daemon is running, and what it reports."""
     client = find_program(node, "tailscale")
     daemon = "tailscaled" in node.programs
+    lacks_tun = not node.files.exists("/dev/net/tun")
     if not (client and daemon):
-        return {**empty_record(TailscaleStatus), "installed": client is not None or daemon, "daemon": daemon}
+        installed = client is not None or daemon
+        return {**empty_record(TailscaleStatus), "installed": installed, "daemon": daemon, "lacks_tun": lacks_tun}
     # `tailscale status` exits with 1 if it is stopped or logged out, but still prints its state.
     with_peers = "true" if node.node_id in (node.parameters.get("watch") or ()) else "false"
     argv = [node.files.real(client), *_socket_option(node), "status", "--json", f"--peers={with_peers}"]
     status = command.run(argv, TAILSCALE_TIMEOUT)
     if not status.output.strip():
         raise OSError(f"tailscale status: {status.errors.strip()[:300] or 'no output'}")
-    return parse_tailscale(status.output)
+    return {**parse_tailscale(status.output), "lacks_tun": lacks_tun}
 
 
 def _socket_option(node: ObservedNode) -> list[str]:

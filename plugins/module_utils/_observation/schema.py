@@ -88,6 +88,8 @@ class TailscaleStatus(t.TypedDict):
     state: TailscaleState | None
     addresses: list[str]
     userspace: bool | None
+    # Without the device /dev/net/tun, tailscaled only runs in userspace.
+    lacks_tun: bool
     expired: bool
     # This is when the node's key expires, or None if it never does.
     expires: float | None

@@ -19,7 +19,7 @@ from ._types import Diagnosis, DiagnosisContext, NodeDiagnosis
 from ._view import ClusterView
 from .cluster import _voters
 from .leader import _stalls
-from .node import _failed_probes, _gpus, _protection, _skipped_nodes, _unreachable, _vitals
+from .node import _failed_probes, _gpus, _protection, _skipped_nodes, _tailscale, _unreachable, _vitals
 from .work import _jobs, _tracking, _workers
 
 
@@ -99,7 +99,8 @@ def _for_output(findings: t.Sequence[Finding], view: ClusterView) -> list[Findin
     if offline:
         # Findings that only follow from the missing responses would be misleading.
         return _findings.sort_findings([offline, *(finding.copy() for finding in view.cluster["findings"])])
-    return _findings.sort_findings(_skipped_nodes.with_one_finding_each(findings, view))
+    shown = _skipped_nodes.with_one_finding_each(findings, view)
+    return _findings.sort_findings(_tailscale.with_warnings(finding, view) for finding in shown)
 
 
 def _node(name: str, codes: list[Code], view: ClusterView) -> NodeDiagnosis:

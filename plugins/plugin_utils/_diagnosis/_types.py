@@ -15,6 +15,7 @@ from .._facts._status import HealthStatus
 from .._findings._catalogue import Code
 from .._findings._findings import Finding
 from ._activity import Activity
+from ._controller_tailscale import ControllerTailscale
 from ._leader_log import LocalLog
 
 
@@ -78,6 +79,7 @@ class DiagnosisContext(t.NamedTuple):
     autostart: t.Mapping[str, bool | None] = {}
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
+    tailscale: ControllerTailscale = ControllerTailscale()
     # The ports that a set-up would close on each node.
     closable_ports: t.Mapping[str, set[int]] = {}
     # {node: the public address at which the controller could send it commands without a token}

@@ -150,7 +150,7 @@ def build(
         checked_leader=checked_leader,
         leader_log=_leader_log.summarize(context.local_logs, checked_leader, self_reports.get(checked_leader or "")),
         self_reports=self_reports,
-        tailscale_peers=_tailscale_peers(observed),
+        tailscale_peers=_tailscale_peers(observed, context),
         earlier=earlier,
         activity=earlier,
     )
@@ -162,10 +162,12 @@ def _checked_leader(named: str | None, cluster: Cluster, state: ClusterState) ->
     return next(unmanaged, named)
 
 
-def _tailscale_peers(observations: Observations) -> dict[str, tuple[TailscalePeer, float]]:
-    # A node that has lost its control server has outdated records. Of the others, the first one counts.
-    witnesses = [observation for observation in observations.values() if observation["overlay"]["online"]]
-    records = ((peer, witness["time"]) for witness in reversed(witnesses) for peer in witness["overlay"]["peers"])
+def _tailscale_peers(observations: Observations, context: DiagnosisContext) -> dict[str, tuple[TailscalePeer, float]]:
+    witnesses = [(context.tailscale.status, context.tailscale.checked_at)]
+    witnesses += [(observation["overlay"], observation["time"]) for observation in observations.values()]
+    # A machine that has lost its control server has outdated records. Of the others, the first one counts.
+    online = [(status, moment) for status, moment in witnesses if status and status["online"]]
+    records = ((peer, moment) for status, moment in reversed(online) for peer in status["peers"])
     return {address: record for record in records for address in record[0]["addresses"]}
 
 

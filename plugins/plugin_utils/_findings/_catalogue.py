@@ -75,6 +75,7 @@ RETIRED_CAUSES = (
     "NO_ORCHESTRATOR.key_file",
     "NO_WORK.no_games",
     "NO_WORK.models_missing",
+    "OVERLAY_DOWN.cannot_start",
     "VOTER_NOT_VOTING",
     "WORK_STUCK.no_results",
 )

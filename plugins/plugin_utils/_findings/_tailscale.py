@@ -8,7 +8,7 @@ import typing as t
 from ._entry import DIAGNOSE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
-    "OVERLAY_DOWN.daemon_stopped", "OVERLAY_DOWN.cannot_start", "OVERLAY_DOWN.not_installed", "OVERLAY_DOWN.logged_out",
+    "OVERLAY_DOWN.daemon_stopped", "OVERLAY_DOWN.controller", "OVERLAY_DOWN.not_installed", "OVERLAY_DOWN.logged_out",
     "OVERLAY_DOWN.other_address", "OVERLAY_DOWN.userspace", "OVERLAY_STOPPED", "OVERLAY_OFFLINE.no_control_server",
     "OVERLAY_OFFLINE.still_connected", "OVERLAY_OFFLINE.starting", "OVERLAY_OFFLINE.no_traffic",
     "OVERLAY_OFFLINE.address_lost", "OVERLAY_KEY_EXPIRED", "OVERLAY_KEY_EXPIRING", "OVERLAY_NOT_APPROVED",
@@ -33,11 +33,12 @@ CAUSES: dict[Cause, Entry] = {
         repair="overlay",
         first=STABILIZE_NODE,
     ),
-    "OVERLAY_DOWN.cannot_start": Entry(
-        "high",
-        "Tailscale's daemon is not running, and no run can start it",
-        "Start it, or set `needs_userspace_tailscale: true` for a container.",
-        first=TAILSCALE_STATUS,
+    "OVERLAY_DOWN.controller": Entry(
+        "critical",
+        "This machine is not on Tailscale, so it can't check the nodes there",
+        "Connect this machine to Tailscale, and log it in again if its key has expired.",
+        first=DIAGNOSE,
+        headline="This machine is not on Tailscale.",
     ),
     "OVERLAY_DOWN.not_installed": Entry(
         "high",
@@ -49,15 +50,15 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node cannot join without Tailscale, because RingRift listens nowhere else",
         "Put the machine on Tailscale with this command, using an auth key from Tailscale's admin console. Then run "
-        "`setup`. A container needs /dev/net/tun and the capability NET_ADMIN for that.",
+        "`setup`.",
         first=node_command("tailscale up --auth-key=<key>", "changes"),
         prevents_joining=True,
     ),
     "OVERLAY_DOWN.needs_interface": Entry(
         "high",
-        "RingRift can't claim work through Tailscale in userspace mode",
-        "Give the container /dev/net/tun and the capability NET_ADMIN, and run tailscaled without "
-        "`--tun=userspace-networking`. If the provider does not allow that, rent a virtual machine instead.",
+        "RingRift gives no work from the queue to a node whose Tailscale runs in userspace mode",
+        "If the container has /dev/net/tun and the capability NET_ADMIN, run tailscaled without "
+        "`--tun=userspace-networking`. Otherwise, rent one that has them, or a virtual machine.",
         "RingRift only sends heartbeats through Tailscale's proxy, and with PySyncObj 0.3.17 even those fail.",
         first=node_command("ls -l /dev/net/tun", "reads"),
         prevents_joining=True,

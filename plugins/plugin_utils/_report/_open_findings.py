@@ -49,6 +49,8 @@ class OpenFindings:
         outages = [group for group in self.manual if group["severity"] == "critical" and group["headline"]]
         crashes = [group for group in outages if group["code"] == "RESTART_LOOP"]
         self.outage = next(iter(crashes if crashes or quorum_status(report["after"]) == "failed" else outages), None)
+        # What a controller without Tailscale sees of the leader and the voters follows from that.
+        self.outage = next(iter(self.of_causes("OVERLAY_DOWN.controller")), self.outage)
 
     def of_code(self, code: Code) -> list[FindingGroup]:
         """Return the groups with this code."""

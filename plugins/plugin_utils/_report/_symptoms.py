@@ -31,6 +31,10 @@ def _possible_causes(finding: ReportedFinding, by_node: FindingsByNode) -> list[
     blocking = [other for other in others if prevents_joining(other["cause_name"])]
     if blocking and finding.get("obstacle") == "restart_is_futile":
         return blocking
+    if code == "UNREACHABLE":
+        meaning = finding.get("cause")
+        of_controller = [other for other in by_node.get(None, ()) if meaning and other.get("cause") == meaning]
+        return of_controller or [other for other in others if other["code"] == "OVERLAY_KEY_EXPIRED"]
     if code == "START_LIMIT_HIT":
         return [other for other in others if other["code"] == "STALE_LOCK" and not explanations(other, by_node)]
     if code == "STALE_LOCK":

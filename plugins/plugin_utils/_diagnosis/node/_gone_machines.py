@@ -15,6 +15,7 @@ from ..._hosts_file import _hosts_edit, _yaml_tree
 from ..._hosts_file._hosts_edit import Edits
 from ..._hosts_file._yaml_tree import Scalar
 from .._view import ClusterView
+from . import _tailscale
 
 TERMINATED: dict[_hosts_edit.EditedKey, Scalar] = {"status": "terminated"}
 
@@ -23,7 +24,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     """Report each node that has long been unreachable, and whose heartbeats no other node receives."""
     # If no node can be observed, the controller is probably cut off.
     for name, since in sorted(view.context.lost_long.items()) if view.observed else ():
-        if name in view.unobserved and not view.state["nodes"][name]["seen_by"]:
+        is_explained = view.context.tailscale.problem() or _tailscale.new_identity(name, view)
+        if name in view.unobserved and not (view.state["nodes"][name]["seen_by"] or is_explained):
             evidence = [f"unreachable since {since}, and no other node receives its heartbeats"]
             if name in view.cluster["voters"]:
                 evidence.append("it is a voter, and raises the quorum size as long as it is in p2p_voters")

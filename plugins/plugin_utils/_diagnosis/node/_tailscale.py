@@ -41,6 +41,9 @@ _BLOCKS_TRAFFIC = re.compile(
     r"network (is )?down|(not connect to|heard from) .*relay server|listen for incoming UDP"
     r"|DERP (home|region)|udp4 bind"
 )
+_EXPLAINED: tuple[_catalogue.Code, ...] = ("NOT_CONNECTED", "SEEDS_UNREACHABLE", "CONFIG_DRIFT")
+_USERSPACE_OPTIONS = " --tun=userspace-networking --socks5-server=localhost:1055"
+_WITHOUT_TUN = "it lacks /dev/net/tun, so it can only join Tailscale in userspace mode"
 
 
 def _is_unknown(observation: Observation) -> bool:
@@ -48,16 +51,25 @@ def _is_unknown(observation: Observation) -> bool:
     return bool({"overlay", "daemons"} & set(observation["errors"]))
 
 
+def _needs_userspace(observation: Observation) -> bool:
+    """Return whether the node is a container without /dev/net/tun. A whole machine can load that driver."""
+    return observation["overlay"]["lacks_tun"] and observation["init"] != "systemd"
+
+
+def _container_daemon(observation: Observation, userspace: bool = False) -> str:
+    """Return the line that starts tailscaled in its own session, so that it keeps running when the connection ends."""
+    options = _USERSPACE_OPTIONS if userspace or _needs_userspace(observation) else ""
+    return f"setsid tailscaled{options} </dev/null >/dev/null 2>&1 &"
+
+
 def daemon_command(observation: Observation, userspace: bool) -> list[str] | None:
-    """Return the command that starts tailscaled, or None if it runs, is not installed, or can't be started by a run."""
+    """Return the command that starts tailscaled, or None if it runs or is not installed."""
     tailscale = observation["overlay"]
     if tailscale["daemon"] or not tailscale["installed"] or _is_unknown(observation):
         return None
     if observation["init"] == "systemd":
         return ["systemctl", "enable", "--now", "tailscaled"]
-    # On-start scripts do the same. The daemon needs its own session to keep running when the connection ends.
-    daemon = "tailscaled --tun=userspace-networking --socks5-server=localhost:1055"
-    return ["sh", "-c", f"setsid {daemon} </dev/null >/dev/null 2>&1 &"] if userspace else None
+    return ["sh", "-c", _container_daemon(observation, userspace)]
 
 
 def join_command(observation: Observation) -> Command:
@@ -73,7 +85,7 @@ def join_script(observation: Observation) -> str:
     if not tailscale["daemon"]:
         has_systemd = observation["init"] == "systemd"
         steps.append(
-            "systemctl enable --now tailscaled;" if has_systemd else "setsid tailscaled >/dev/null 2>&1 & sleep 3;"
+            "systemctl enable --now tailscaled;" if has_systemd else f"{_container_daemon(observation)} sleep 3;"
         )
     return " ".join([*steps, "tailscale up --auth-key=<key>"])
 
@@ -81,7 +93,11 @@ def join_script(observation: Observation) -> str:
 def why_not_joinable(observation: Observation, host: Host) -> str | None:
     """Return why an empty machine's Tailscale would keep today's RingRift from working there."""
     tailscale, expected = observation["overlay"], _expected_address(host) or ""
-    if is_missing(observation) or (tailscale["daemon"] and (tailscale["expired"] or tailscale["state"] in STATES)):
+    if can_never_claim_work(observation, host):
+        return f"{_WITHOUT_TUN}, in which RingRift gives it no work from the queue"
+    if is_missing(observation, host) or (
+        tailscale["daemon"] and (tailscale["expired"] or tailscale["state"] in STATES)
+    ):
         return "it is not on Tailscale, and RingRift only listens there"
     if cannot_claim_work(observation, host):
         return "its tailscaled runs in userspace, and RingRift needs a network interface"
@@ -96,10 +112,17 @@ def cannot_claim_work(observation: Observation, host: Host) -> bool:
     return host["tailscale_only"] and observation["overlay"]["daemon"] and bool(observation["overlay"]["userspace"])
 
 
-def is_missing(observation: Observation) -> bool:
+def can_never_claim_work(observation: Observation, host: Host) -> bool:
+    """Return whether no command on the node gives it the network interface that today's RingRift needs."""
+    lacks_interface = is_missing(observation, host) or bool(observation["overlay"]["userspace"])
+    return _needs_userspace(observation) and lacks_interface
+
+
+def is_missing(observation: Observation, host: Host) -> bool:
     """Return whether the node is known to have no Tailscale address."""
-    addresses_in_use = [*observation["overlay"]["addresses"], *_interface_addresses(observation)]
-    return not (_is_unknown(observation) or any(map(addresses.is_tailscale, addresses_in_use)))
+    # Providers use the same range, so an interface only counts with the entry's address. The daemon may run outside.
+    own = [*observation["overlay"]["addresses"], *_interface_addresses(observation) & {_expected_address(host)}]
+    return not (_is_unknown(observation) or any(map(addresses.is_tailscale, own)))
 
 
 @for_each_node
@@ -129,12 +152,14 @@ def _without_address(node: NodeView) -> Finding:
     tailscale = node.observation["overlay"]
     if tailscale["daemon"] and (tailscale["expired"] or tailscale["state"] in STATES):
         return _problem_of_daemon(node, "") or _required(node, "Tailscale carries no traffic")
-    if not is_missing(node.observation):
+    if not is_missing(node.observation, node.host):
         return _findings.make("OVERLAY_DOWN.other_address", node.name, [f"its entry has no usable {ADDRESS_KEY}"])
     return _required(node, "tailscaled is not running" if tailscale["installed"] else "Tailscale is not installed")
 
 
 def _required(node: NodeView, evidence: str) -> Finding:
+    if node.host["discrete_gpu"] and can_never_claim_work(node.observation, node.host):
+        return _findings.make("OVERLAY_DOWN.needs_interface", node.name, [evidence, _WITHOUT_TUN])
     return _findings.make("OVERLAY_DOWN.required", node.name, [evidence], first=join_command(node.observation))
 
 
@@ -154,8 +179,6 @@ def _missing_daemon(node: NodeView, expected: str) -> Finding | None:
     if command:
         evidence = f"tailscaled is not running; start it with `{shlex.join(command)}`"
         return _findings.make("OVERLAY_DOWN.daemon_stopped", node.name, [evidence], command=command)
-    if node.observation["overlay"]["installed"]:
-        return _findings.make("OVERLAY_DOWN.cannot_start", node.name, ["tailscaled is not running"])
     evidence = f"the hosts file says {expected}, but Tailscale is not installed"
     if node.host["tailscale_only"]:
         return _required(node, evidence)
@@ -225,11 +248,48 @@ def check_peers(view: ClusterView) -> t.Iterator[Finding]:
     """Report the keys of the members that can't be checked over SSH, such as the Mac, from a node's list of peers."""
     for name in view.members:
         record = _as_peer(name, view) if name in view.unobserved or not view.is_managed(name) else None
-        if record and record[0]["expired"]:
-            evidence = ["other nodes' Tailscale reports that its key has expired"]
+        if record and record[0]["expired"] and not new_identity(name, view):
+            evidence = ["Tailscale reports that its key has expired"]
             yield _findings.make("OVERLAY_KEY_EXPIRED", name, evidence, first=_catalogue.DIAGNOSE)
         elif record:
             yield from _expiring_key(name, *record, first=_catalogue.DIAGNOSE)
+
+
+def has_expired(name: str, view: ClusterView) -> bool:
+    """Return whether Tailscale reports that a member's key has expired."""
+    record = _as_peer(name, view)
+    return bool(record and record[0]["expired"])
+
+
+def new_identity(name: str, view: ClusterView) -> tuple[str, str] | None:
+    """Return the address and the name of a machine that may be this member after the loss of Tailscale's state.
+
+    Tailscale gives such a machine its former name with a number, because the former record keeps the name.
+    """
+    record, hosts = _as_peer(name, view), view.cluster["hosts"]
+    if not _expected_address(hosts[name]) or (record and _is_online(record[0])):
+        return None
+    former = record[0]["addresses"][-1].partition(".")[0] if record else name.lower()
+    taken = {*map(_expected_address, hosts.values()), *(other.lower() for other in hosts if other != name)}
+    for peer, _moment in view.tailscale_peers.values():
+        label = peer["addresses"][-1].partition(".")[0]
+        is_named_like_it = re.fullmatch(rf"{re.escape(former)}(-\d+)?", label)
+        if is_named_like_it and _is_online(peer) and taken.isdisjoint([label, *peer["addresses"]]):
+            return peer["addresses"][0], peer["addresses"][-1]
+    return None
+
+
+def _is_online(peer: TailscalePeer) -> bool:
+    return peer["last_seen"] is None and not peer["expired"]
+
+
+def with_warnings(finding: Finding, view: ClusterView) -> Finding:
+    """Add what a node's Tailscale warns of, such as broken DNS, to a finding that this may explain."""
+    observation = view.observed.get(finding["node"] or "")
+    if observation is None or not (finding["cause_name"] == "NO_ORCHESTRATOR.network" or finding["code"] in _EXPLAINED):
+        return finding
+    reported = (f"Tailscale reports: {line}" for line in observation["overlay"]["health"])
+    return {**finding, "evidence": [*finding["evidence"], *reported]}
 
 
 def last_contact(name: str, view: ClusterView) -> list[str]:

@@ -8,11 +8,13 @@ All functions are pure.
 
 import typing as t
 
+from ....module_utils._node import address
 from ..._base import _text
 from ..._base._changes import TaskFailure
 from ..._findings import _findings
-from ..._findings._catalogue import Cause
+from ..._findings._catalogue import DIAGNOSE, Cause
 from ..._findings._findings import Finding
+from ..._topology._tailscale_addresses import ADDRESS_KEY
 from .._view import ClusterView
 from . import _tailscale
 
@@ -25,6 +27,11 @@ BLOCKED_REMEDY = (
 
 def find(view: ClusterView) -> t.Iterator[Finding]:
     """Report each node that could not be observed."""
+    cut_off = _cut_off_nodes(view)
+    if cut_off and (problem := view.context.tailscale.problem()):
+        evidence = [problem[0], f"so SSH can't reach {_text.join_names(cut_off, 4)}"]
+        finding = _findings.make("OVERLAY_DOWN.controller", None, evidence, missed=True)
+        yield _explained(finding, *problem)
     for name, failure in _failures(view).items():
         node, cause, evidence = view.state["nodes"][name], failure.cause, [failure.message]
         if node["connected"]:
@@ -39,7 +46,48 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
             is_late = name in view.context.timed_out
             cause_name = "OBSERVATION_INVALID.too_slow" if is_late else "OBSERVATION_INVALID.malformed"
         finding = _findings.make(cause_name, name, evidence, first=failure.command, missed=node["connected"])
-        yield _findings.with_cause(finding, cause)
+        yield _with_answer_of_tailscale(_findings.with_cause(finding, cause), name, view)
+
+
+def _uses_tailscale(name: str, view: ClusterView) -> bool:
+    """Return whether SSH has failed, and runs over Tailscale."""
+    host = view.cluster["hosts"][name]
+    has_failed = name in view.context.unreachable and name not in view.context.invalid
+    is_tailscale = address.is_tailscale(host["ssh_host"] or "") or host["ssh_host"] == host["tailscale_address"]
+    return has_failed and is_tailscale
+
+
+def _cut_off_nodes(view: ClusterView) -> list[str]:
+    """Return the nodes that SSH can't reach, because the controller is not on Tailscale."""
+    nodes = sorted(view.unobserved) if view.context.tailscale.problem() else []
+    return [name for name in nodes if _uses_tailscale(name, view)]
+
+
+def _with_answer_of_tailscale(finding: Finding, name: str, view: ClusterView) -> Finding:
+    """Let the finding about a node lead with what Tailscale knows about it."""
+    if not _uses_tailscale(name, view):
+        return finding
+    if problem := view.context.tailscale.problem():
+        return _explained(finding, *problem)
+    if identity := _tailscale.new_identity(name, view):
+        host, (ip_address, dns_name) = view.cluster["hosts"][name], identity
+        edits = [f"`ssh_host: {ip_address if address.is_ip_address(host['ssh_host'] or '') else dns_name}`"]
+        edits += [f"`{ADDRESS_KEY}: {ip_address}`"] if host["entry"].get(ADDRESS_KEY) else []
+        remedy = (
+            f"Check in Tailscale's admin console that {dns_name} is this machine, because any machine can take a name. "
+            f"If so, set {' and '.join(edits)} in its entry, and run `stabilize`."
+        )
+        return _explained(finding, f"it seems to have joined Tailscale anew, as {dns_name} at {ip_address}", remedy)
+    if _tailscale.has_expired(name, view):
+        remedy = "Extend its key in Tailscale's admin console, and disable its key expiry there. Then check again."
+        return _explained(finding, "its Tailscale key has expired", remedy)
+    return {**finding, "evidence": [*finding["evidence"], *view.context.tailscale.warnings()]}
+
+
+def _explained(finding: Finding, meaning: str, remedy: str) -> Finding:
+    evidence = list(dict.fromkeys([meaning, *finding["evidence"]]))
+    explained = _findings.with_command({**finding, "evidence": evidence, "remedy": remedy}, DIAGNOSE)
+    return {**explained, "cause": {"meaning": meaning, "remedy": remedy}}
 
 
 def _failures(view: ClusterView) -> dict[str, TaskFailure]:
@@ -57,6 +105,12 @@ def controller_offline(view: ClusterView) -> Finding | None:
         return None
     evidence = [f"{name}: {failure.message}" for name, failure in failures.items()][:3]
     finding = _findings.make("CONTROLLER_OFFLINE", None, evidence, missed=True)
+    if _cut_off_nodes(view) and (problem := view.context.tailscale.problem()):
+        return _explained(finding, *problem)
+    if any(_tailscale.has_expired(name, view) or _tailscale.new_identity(name, view) for name in managed):
+        # Keys of the same age expire together, and each node's finding has that cause.
+        return None
+    finding["evidence"] += view.context.tailscale.warnings()
     explained = _findings.with_cause(finding, causes[0])
     has_one_remedy = len({cause.remedy if cause else None for cause in causes}) == 1
     return explained if has_one_remedy else {**explained, "remedy": finding["remedy"]}

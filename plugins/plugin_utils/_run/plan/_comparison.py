@@ -55,6 +55,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         update_age=inputs.update_age,
         autostart={name: node.settings["autostart"] for name, node in nodes.items()},
         local_logs=inputs.local_logs,
+        tailscale=inputs.tailscale,
         open_ports=inputs.open_ports,
         closable_ports={
             name: _ports.closable(node.settings, node.observation, bool(desired.plan["leader"]))

@@ -16,6 +16,7 @@ from ..._base._request import Playbook, Request
 from ..._base._settings import Settings
 from ..._base._task_results import ConfigResult, InstallResult, ObserveResult
 from ..._diagnosis._activity import Activity
+from ..._diagnosis._controller_tailscale import ControllerTailscale
 from ..._diagnosis._leader_log import LocalLog
 from ..._diagnosis.cluster import _hosts_file
 from ..._diagnosis.node import _gone_machines, _skipped_nodes
@@ -82,6 +83,7 @@ class EvaluationInputs(t.NamedTuple):
     outside_files: t.Mapping[str, HostsFile] = {}
     # The logs of the orchestrators that run on the controller.
     local_logs: t.Mapping[str, LocalLog] = {}
+    tailscale: ControllerTailscale = ControllerTailscale()
     # The public addresses at which the controller could send commands without a token, by node.
     open_ports: t.Mapping[str, str] = {}
     # For how many seconds an update or a rollback has been running, in this process or another one.

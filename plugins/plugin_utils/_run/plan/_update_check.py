@@ -17,6 +17,7 @@ from ....module_utils._starts import invocation
 from ....module_utils._starts.environment_files import is_true
 from ..._base import _providers, _text
 from ..._base._command import Command, RequiredStep, required_step, step_before_repeat
+from ..._base._host import Host
 from ..._base._request import Request
 from ..._desired._desired_state import DesiredNode
 from ..._diagnosis import _mac_commands
@@ -44,7 +45,7 @@ def plan(survey: Survey, nodes: t.Mapping[str, DesiredNode], run_plan: RunPlan) 
     holding = {name: _services.holding_code(node.observation) for name, node in nodes.items()}
     kept = [name for name in survey.scope if holding.get(name) and name not in commits]
     part = UpdatePart(required=[], obstacles=[], is_upgrade=bool(upgraded), installs=installs, lines=[], kept=kept)
-    reasons = [(name, text) for name in upgraded for text in _upgrade_needs(nodes[name])]
+    reasons = [(name, text) for name in upgraded for text in _upgrade_needs(nodes[name], survey.cluster["hosts"][name])]
     # A node's other obstacles only make the run skip it.
     blocked = [name for name in upgraded if name in installs]
     part["lines"] += [f"keeps    {name}: its commit, because {_runs_code(holding[name])}" for name in kept]
@@ -130,7 +131,7 @@ def _unchangeable(leader: str, survey: Survey) -> str | None:
     return None if leader in survey.changeable else "it could not be checked"
 
 
-def _upgrade_needs(node: DesiredNode) -> t.Iterator[str]:
+def _upgrade_needs(node: DesiredNode, host: Host) -> t.Iterator[str]:
     """Yield what a node lacks to start today's RingRift."""
     observation = node.observation
     if not (observation["token"]["configured"] or _token_rollout.desired_token(node)):
@@ -139,7 +140,7 @@ def _upgrade_needs(node: DesiredNode) -> t.Iterator[str]:
             f"its orchestrator uses no token, and the new code requires one. The current code ignores {TOKEN_FILE}, "
             "so set orchestrator_cluster_token"
         )
-    if _tailscale.is_missing(observation) or observation["overlay"]["state"] in _tailscale.STATES:
+    if _tailscale.is_missing(observation, host) or observation["overlay"]["state"] in _tailscale.STATES:
         join = _findings.on_nodes(_tailscale.join_command(observation), ["<node>"])
         yield f"Tailscale is not connected, and the new code listens only there. Run `{join}`"
     variables = {**node.original_startup["environment"], **observation["running"]["environment"], **node.environment()}

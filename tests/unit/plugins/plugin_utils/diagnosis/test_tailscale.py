@@ -10,7 +10,8 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import host
-from ansible_collections.ringrift.p2p.tests.support import failover_cluster, healthy, uncertain_cluster
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _tailscale
+from ansible_collections.ringrift.p2p.tests.support import completion, failover_cluster, healthy, uncertain_cluster
 from ansible_collections.ringrift.p2p.tests.support.clusters import NOW, cluster, codes, diagnose, observation
 
 
@@ -164,3 +165,24 @@ def test_a_silent_leader_comes_with_tailscales_last_contact():
     findings = mac_findings(failover_cluster.Cluster().mac_died(refuses=False), LastSeen=as_time(-7200))
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
     assert "Tailscale last had contact with it 2 h ago" in down["evidence"]
+
+
+def container(**overlay):
+    overlay = {"addresses": [], "daemon": False, **overlay}
+    return completion.observation({**observation("gpu1", addresses=["100.64.9.9"], overlay=overlay), "init": "other"})
+
+
+HOST = {"overlay": True, "tailscale_address": "100.64.0.9", "tailscale_only": True}
+
+
+def test_a_providers_address_in_tailscales_range_does_not_count():
+    assert _tailscale.is_missing(container(), HOST)
+    assert not _tailscale.is_missing(container(), {**HOST, "tailscale_address": "100.64.9.9"})
+
+
+@pytest.mark.parametrize("lacks_tun", [False, True])
+def test_only_a_container_without_the_device_is_sent_to_userspace(lacks_tun):
+    node = container(installed=True, lacks_tun=lacks_tun)
+    assert ("userspace" in _tailscale.join_script(node)) is lacks_tun
+    assert ("userspace" in _tailscale.daemon_command(node, False)[-1]) is lacks_tun
+    assert ("no work from the queue" in _tailscale.why_not_joinable(node, HOST)) is lacks_tun
