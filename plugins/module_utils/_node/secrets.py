@@ -20,7 +20,7 @@ import re
 import typing as t
 import urllib.parse
 
-from .._ringrift.launch import PUBLIC_VARIABLES, TOKEN_FILE
+from .._ringrift.launch import PUBLIC_VARIABLES, TOKEN_FILE, VARIABLE_PREFIXES
 
 # These files hold the cluster's own secrets on a node.
 # Releases before 3.0.0 stored the token here. A node keeps that file until its files are written again.
@@ -81,8 +81,8 @@ _ASSIGNMENT_WORD = re.compile(
 # and an error number.
 _SENTENCE = re.compile(
     r"(?i:a|an|the|no|not|none|it|this|is|was|set|put|pass|use|give|create|check|run|see|cannot|can't|could|missing"
-    r"|empty|invalid|expected|required|permission|file),? [A-Za-z$(`/~-]|RINGRIFT_[A-Z_]{1,60}\b|[~/][\w.-]{0,60}/"
-    r"|\[Errno "
+    r"|empty|invalid|expected|required|permission|file),? [A-Za-z$(`/~-]|[~/][\w.-]{0,60}/|\[Errno "
+    rf"|(?:{'|'.join(VARIABLE_PREFIXES)})[A-Z_]{{1,60}}\b"
 )
 # A command line may have any word after an option, so only these count as a sentence.
 _AFTER_OPTION = re.compile(r"(?:and|or|to|is|was|if|in|on|for|with|when|instead|option|argument|must|requires)[ ,.:]")

@@ -10,7 +10,6 @@ import typing as t
 from . import _tasks, _text
 from ._tasks import Playbook
 
-INSTALLING_TASKS = tuple(task for task, traits in _tasks.TASKS.items() if traits.installs)
 COMMAND_PREFIX = "ansible-playbook ringrift.p2p."
 # The operator replaces these, so they are printed without quotes.
 _PLACEHOLDERS = ("<commit>", "<node>", "<run>", "<url>", "<voter>")

@@ -230,8 +230,8 @@ _AFTER_SUCCESS = (
         ),
     ),
     _about(lambda end: end.severe_finding),
-    Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     _about(lambda end: next(iter(end.findings.of_causes("MODEL_UNSAVED.due")), None)),
+    Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
     Step(lambda _: True, lambda _: _NOTHING),
 )

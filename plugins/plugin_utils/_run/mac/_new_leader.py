@@ -19,7 +19,7 @@ from ..._base import _launchd, _regular_file
 from ..._base._host import Host
 from ..._desired import _ports
 from ..._diagnosis import _mac_commands
-from ..._facts import _facts
+from ..._facts import _facts, _features
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import MacStart
 from ..request import _controller
@@ -63,7 +63,8 @@ def _read_code(folder: str) -> Code | None:
     except OSError, ValueError:
         return None
     problem = None if is_pushed else f"the commit {commit[:7]} of {top} is not pushed"
-    return Code(origin, commit, os.path.isfile(f"{folder}/{layout.ACCESS_POLICY}"), problem)
+    features = _features.TODAY if os.path.isfile(f"{folder}/{layout.ACCESS_POLICY}") else _features.EARLIER
+    return Code(origin, commit, features, problem)
 
 
 def _required_python(folder: str) -> str:
@@ -110,8 +111,8 @@ def _why_unusable(agent: Agent, own: Agent | None, controller: Controller) -> st
     except OSError as exc:
         return str(exc).rpartition(". ")[0]
     has_host = any(word.partition("=")[0] == "--host" for word in agent.words)
-    is_today = controller.code and controller.code.has_access_policy
-    if is_today and has_host and host != "auto" and not address.is_tailscale(host):
+    needs_tailscale = controller.code and controller.code.features.listens_on_tailscale_only
+    if needs_tailscale and has_host and host != "auto" and not address.is_tailscale(host):
         return f"{path} has a --host with which RingRift does not start on Tailscale"
     if agent.inline_token or agent.token_file != controller.token_file:
         return f"{path} does not take its token from {controller.token_file}"

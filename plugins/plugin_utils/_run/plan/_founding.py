@@ -5,9 +5,10 @@
 
 from ....module_utils._observation.process import fingerprint
 from ..._base import _providers, _text
-from ..._base._command import required_step, step_before_repeat
+from ..._base._command import Command, PlaybookCommand, required_step, step_before_repeat
 from ..._facts import _facts
-from ..._findings import _catalogue
+from ..._findings import _catalogue, _findings
+from ..._findings._findings import Finding
 from ..._records._run_types import Founding, MacStart, RunPlan
 from ..._report import _console
 from ..._topology import _reachability
@@ -40,7 +41,7 @@ def applied(run_plan: RunPlan, survey: Survey, desired: DesiredCluster) -> tuple
     founding = _founding(survey, desired)
     problems = [*_of_machines(survey, desired), *_of_leader(survey, leader), *_of_token(survey, desired, founding)]
     if problems:
-        advice = "Do all of this, and run the set-up. The report has the commands for the machines"
+        advice = "Do all of this, and run the set-up"
         step = required_step(advice, _catalogue.SETUP) if survey.request.only_diagnoses else step_before_repeat(advice)
         return {**run_plan, "required_step": step}, _as_list(problems, survey)
     if survey.request.only_diagnoses:
@@ -92,12 +93,24 @@ def _of_machines(survey: Survey, desired: DesiredCluster) -> list[tuple[str, str
     """Return what keeps each machine from being installed and started."""
     problems = [(name, f"it can't be checked: {failure.message}") for name, failure in survey.unreachable.items()]
     problems += [(name, f"it can't be checked: {reason}") for name, reason in survey.invalid.items()]
-    problems += [(name, reason) for name, reasons in desired.refused.items() for reason in reasons]
+    for name, reasons in desired.refused.items():
+        finding = desired.not_installed[name].finding if name in desired.not_installed else None
+        problems += [(name, reason) for reason in (*reasons, *(_command_of(finding) if finding else ()))]
     skipped = {name: item.finding for name, item in desired.not_installed.items() if name not in desired.refused}
     skipped = {name: item for name, item in skipped.items() if item["cause_name"] == "NO_ORCHESTRATOR.no_repository"}
     for name, finding in {**skipped, **survey.report_only}.items():
-        problems.append((name, f"{finding['evidence'][0]}. {finding['remedy'].rstrip('.')}"))
+        sentences = [", and ".join(finding["evidence"][:2]), finding["remedy"].rstrip("."), *_command_of(finding)]
+        problems.append((name, ". ".join(sentences)))
     return [(name, text) for name, text in problems if name in survey.scope and name not in survey.in_maintenance]
+
+
+def _command_of(finding: Finding) -> list[str]:
+    """Return a sentence with the command of a finding, unless that only runs a playbook again."""
+    command: Command | None = _findings.command_of(finding)
+    if isinstance(command, PlaybookCommand):
+        # A new cluster's first run has to include all voters.
+        command = _catalogue.SETUP.with_variables(**values) if (values := dict(command.request.variables)) else None
+    return [f"Run `{_findings.on_nodes(command, ['<node>'])}`"] if command and command.changes_something else []
 
 
 def _of_leader(survey: Survey, leader: str | None) -> list[tuple[str, str]]:

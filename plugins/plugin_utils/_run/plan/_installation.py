@@ -15,11 +15,10 @@ from ....module_utils._release.layout import ENVIRONMENT
 from ....module_utils._release.new_programs import FailureCause
 from ....module_utils._ringrift.launch import TOKEN_VARIABLE
 from ..._base import _changes
-from ..._base._request import INSTALLING_TASKS
 from ..._desired._types import NodeSettings, PlannedInstallation
 from ..._diagnosis import _activity
 from ..._diagnosis.node import _tailscale
-from ..._facts import _facts
+from ..._facts import _facts, _features
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
 from ..request._controller import Code
@@ -83,7 +82,7 @@ def unused_revision(survey: Survey) -> list[str]:
     """Return an error if the operator has typed a revision for a repair that gives no node any code."""
     revision = survey.inputs.request.revision
     is_empty = not all(map(_facts.has_orchestrator, survey.observations.values()))
-    is_repair = survey.task in INSTALLING_TASKS and not (survey.inputs.only_macs or survey.inputs.final)
+    is_repair = survey.traits.installs and not (survey.inputs.only_macs or survey.inputs.final)
     is_repair = is_repair and survey.inputs.installed is None
     if is_empty or not (revision and is_repair and survey.observations):
         return []
@@ -108,9 +107,10 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         )
     code = cluster_code(survey)
     if not (code or settings["repository"]):
+        evidence = ["no repository is known for it", *evidence]
         return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, evidence))
     is_selected = "other" in survey.repairs.repairs and name in survey.scope
-    is_due = is_selected and survey.task in (*INSTALLING_TASKS, "diagnose") and inputs.installed is None
+    is_due = is_selected and (survey.traits.installs or survey.traits.only_diagnoses) and inputs.installed is None
     installation = _plan(name, settings, machine, code, survey)
     if obstacles := _obstacles(name, settings, machine, installation, code, survey):
         reasons = [line for obstacle in obstacles for line in obstacle["evidence"]]
@@ -125,7 +125,7 @@ def _is_wanted(name: str, survey: Survey) -> bool:
     """Return whether the machine is new, or a repair names it. One that had a checkout may only lack a volume."""
     inputs, observation = survey.inputs, survey.observations[name]
     last_address = inputs.activity["checkouts"].get(name) if inputs.activity else None
-    is_named = name in inputs.request.nodes and survey.task in INSTALLING_TASKS
+    is_named = name in inputs.request.nodes and survey.traits.installs
     if is_named or last_address not in (None, _activity.address_of(survey.cluster["hosts"][name])):
         return True
     has_traces = observation["written"]["generation"] or observation["service"]["installed"]
@@ -146,7 +146,7 @@ def cluster_code(survey: Survey) -> Code | None:
         software = node["orchestrator"]
         origin, commit = software["origin"], software["running_revision"] or software["revision"]
         if origin and commit and _is_safe(origin, commit):
-            found[name] = Code(origin, commit, software["has_access_policy"])
+            found[name] = Code(origin, commit, _features.of(node))
     on_nodes = collections.Counter(code.commit for code in found.values())
     on_voters = collections.Counter(code.commit for name, code in found.items() if name in survey.voters)
     return max(found.values(), key=lambda code: (on_voters[code.commit], on_nodes[code.commit]), default=None)
@@ -171,13 +171,13 @@ def _obstacles(
     is_usual_code = code is not None and installation["revision"] == code.commit
     # Another revision may need another Python, which the node then finds out.
     required_python = code.origin["required_python"] if code and is_usual_code else ""
-    is_today = bool(code and code.has_access_policy)
-    found = list(filter(None, [_missing_tools(name, machine, is_today, survey)]))
+    needs_tailscale = bool(code and code.features.listens_on_tailscale_only)
+    found = list(filter(None, [_missing_tools(name, machine, needs_tailscale, survey)]))
     if code and code.problem and is_usual_code:
         found.append(_findings.make("NO_ORCHESTRATOR.revision", name, [code.problem]))
     has_own_token = settings["cluster_token"] or survey.observations[name]["token"]["configured"]
     has_token = has_own_token or TOKEN_VARIABLE in settings["environment"] or _cluster_token.file_of(survey)
-    if is_today and not (has_token or survey.is_new_cluster):
+    if needs_tailscale and not (has_token or survey.is_new_cluster):
         found.append(
             _findings.make("NO_ORCHESTRATOR.token", name, ["the controller does not have the cluster's token"])
         )
@@ -198,6 +198,8 @@ def _missing_tools(name: str, machine: EmptyMachine, needs_tailscale: bool, surv
     evidence = [f"it lacks {', '.join(packages)}"] if packages else []
     observation = survey.observations[name]
     problem = _tailscale.why_not_joinable(observation, survey.cluster["hosts"][name]) if needs_tailscale else None
+    if problem and _tailscale.can_never_claim_work(observation, survey.cluster["hosts"][name]):
+        return _findings.make("OVERLAY_DOWN.needs_interface", name, [problem])
     if not needs_tailscale and (leader := _leader_behind_tailscale(observation, survey)):
         problem = f"it lacks Tailscale, which it needs to reach {leader}"
     if problem:

@@ -254,7 +254,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     upgraded, checked = _upgraded_nodes(inputs, reached), {**inputs.others, **reached}
     # A new cluster gets the controller's code.
     code = None if any(map(_facts.has_code, checked.values())) else inputs.controller.code
-    on_tailscale = members if code and code.has_access_policy else upgraded
+    on_tailscale = members if code and code.features.listens_on_tailscale_only else upgraded
     cluster = _tailscale_only.applied(cluster, checked, on_tailscale)
     needs_version = upgraded or _features.of_cluster(reached).requires_same_version
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)

@@ -15,6 +15,7 @@ from ....module_utils._ringrift.launch import MAC_TOKEN_FILE, TOKEN_FILE, TOKEN_
 
 # An empty file with this suffix lies beside a token that a run has created, until a node has got that token.
 _UNUSED = ".unused"
+from ..._facts._features import Features
 
 
 class Code(t.NamedTuple):
@@ -22,7 +23,7 @@ class Code(t.NamedTuple):
 
     origin: Origin
     commit: str
-    has_access_policy: bool
+    features: Features
     # Why no other machine can clone it.
     problem: str | None = None
 

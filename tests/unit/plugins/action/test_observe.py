@@ -13,6 +13,7 @@ import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _direct_call, _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import NodeResults
@@ -153,7 +154,7 @@ def options_for(monkeypatch, hosts_file, task="stabilize", **variables):
         is_verifying=False,
         expected_nodes=list,
         node=lambda _name: NodeResults({}),
-        request=types.SimpleNamespace(task=task),
+        request=Request(task),
     )
     monkeypatch.setattr(observe.RunState, "load", lambda _variables: state)
     action = object.__new__(observe.ActionModule)

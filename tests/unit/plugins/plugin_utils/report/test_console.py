@@ -20,6 +20,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _next_step,
     _report,
     _screen,
+    _verdict,
 )
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding
@@ -200,7 +201,8 @@ def test_every_finding_is_wrapped_and_loses_no_word(code, width):
     text = " ".join(" ".join(lines).replace(f"  {code}", "", 1).split())
     entry = _findings.CAUSES[code]
     is_repaired = entry.severity == "medium" and (entry.repair or code == "VOTERS_DIFFER.other_list")
-    if entry.severity in ("medium", "low") and not is_repaired and code != "BUSY":
+    is_risk = code.partition(".")[0] in _verdict.STANDING_RISKS
+    if entry.severity in ("medium", "low") and not (is_repaired or is_risk) and code != "BUSY":
         assert f"minor {code}" in " ".join(" ".join(lines).split()) and "It needs you" not in text
     elif entry.severity != "info" and code != "BUSY":
         # The evidence of a routine repair is left to the report.
@@ -355,6 +357,7 @@ def test_a_healthy_cluster_needs_six_lines():
 
 def test_a_healthy_run_prints_at_most_twelve_lines():
     codes = [code for code, entry in _findings.CAUSES.items() if entry.severity in ("medium", "low")]
+    codes = [code for code in codes if code.partition(".")[0] not in _verdict.STANDING_RISKS]
     report = _report.build(cases.diagnosis(22, findings=[any_finding(code) for code in codes]), None, {}, cases.RUN)
     lines = _screen.report_lines(report, "/r/1")
     # The stage that observed has a line of its own.

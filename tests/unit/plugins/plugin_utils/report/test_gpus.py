@@ -13,7 +13,7 @@ from pathlib import Path
 
 import jsonschema
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report, _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report, _screen, _verdict
 from ansible_collections.ringrift.p2p.tests.support import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.support.any_finding import any_finding
 
@@ -47,6 +47,7 @@ def test_gpus_are_counted_after_a_repair() -> None:
 
 def test_a_healthy_run_with_gpus_stays_short() -> None:
     codes = [code for code, entry in _findings.CAUSES.items() if entry.severity in ("medium", "low")]
+    codes = [code for code in codes if code.partition(".")[0] not in _verdict.STANDING_RISKS]
     found = cases.diagnosis(22, findings=[any_finding(code) for code in codes])
     without, with_some = (_report.build(one, None, {}, cases.RUN) for one in (found, with_gpus(copy.deepcopy(found))))
     assert len(_screen.report_lines(with_some, "/r/1")) == len(_screen.report_lines(without, "/r/1")) + 1 == 11

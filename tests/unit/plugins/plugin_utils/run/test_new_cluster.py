@@ -7,6 +7,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process import fingerprint
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _features
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _result
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._controller import Code, Controller, LocalLeader
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
@@ -18,7 +19,7 @@ from ansible_collections.ringrift.p2p.tests.support.broken_nodes import empty
 MAC, LINUX, VOTER, GPU = "mac-studio", "hetzner-0", "vultr-1", "lambda-3"
 NODES = list(healthy.cluster(healthy.hosts_file(4, 3)))
 ORIGIN = {"url": "https://example.invalid/a.git", "has_credential": False, "subfolder": "ai-service"}
-CODE = Code({**ORIGIN, "required_python": ">=3.11"}, "a" * 40, True)
+CODE = Code({**ORIGIN, "required_python": ">=3.11"}, "a" * 40, _features.TODAY)
 PYTHON = {"path": "/usr/bin/python3", "version": "3.12.1", "torch_folder": None}
 FILE, TOKEN = "/home/admin/token", "of-the-new-cluster"
 CONTROLLER = Controller(token_file=FILE, code=CODE)
@@ -96,6 +97,7 @@ def test_the_first_advice_is_the_set_up(rented):
 
 def test_one_list_has_all_that_only_the_operator_can_do(rented):
     rented[VOTER]["observation"]["addresses"] = []
+    rented[LINUX]["observation"]["overlay"]["addresses"] = ["100.64.0.77"]
     rented[LINUX]["observation"]["addresses"] = ["100.64.0.77/32"]
     machine = rented[GPU]["observation"]["orchestrator"]["empty_machine"]
     machine.update(missing_programs=["lsof"], pythons=[{**PYTHON, "version": "3.10.2"}])
@@ -103,7 +105,9 @@ def test_one_list_has_all_that_only_the_operator_can_do(rented):
     mac = THIS_MAC._replace(obstacles=["its agent can't start"], leftovers=["it has saved peers"])
     controller = CONTROLLER._replace(leader=mac, tokens={FILE: "former"})
     plan = set_up(rented, hosts(MAC, NODES[:3]), controller)
-    assert plan["refusals"] == [
+    commands = [line for line in plan["refusals"] if ": Run `ansible '<node>' " in line]
+    assert ["tailscale up" in commands[0], "install -y lsof" in commands[1]] == [True, True]
+    assert [line for line in plan["refusals"] if line not in commands] == [
         "4 of 4 machines are not ready.",
         f"{NODES[2]}: it can't be checked: no route.",
         f"{LINUX}: its tailscale_ip in the hosts file, 100.64.0.1, is not its Tailscale address.",
@@ -250,3 +254,16 @@ def test_the_last_report_covers_both_passes_and_a_failed_installation_fails_the_
 def test_a_repair_that_is_not_done_exits_with_an_error(remaining):
     report = report_of(progress={"goals": [], "nodes": [GPU], "remaining": remaining})
     assert bool(_write_report._reasons_to_fail(report, {})) == bool(remaining)
+
+
+def test_a_container_without_the_device_gets_no_command_that_cannot_work(rented):
+    observation = rented[GPU]["observation"]
+    observation.update(init="other", addresses=[], overlay={**observation["overlay"], "lacks_tun": True})
+    (refusal,) = set_up(rented, hosts(MAC), CONTROLLER._replace(leader=THIS_MAC))["refusals"][1:]
+    assert refusal.startswith(f"{GPU}: it lacks /dev/net/tun") and "no work from the queue" in refusal
+
+
+def test_the_url_that_the_operator_has_to_replace_is_shown(rented):
+    refusals = set_up(rented, hosts(MAC), CONTROLLER._replace(leader=THIS_MAC, code=None))["refusals"]
+    assert "/ringrift/ai-service" in refusals[1]
+    assert "Run `ansible-playbook ringrift.p2p.setup -e orchestrator_repository=<url>`" in refusals[1]

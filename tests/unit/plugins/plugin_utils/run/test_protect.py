@@ -96,7 +96,7 @@ def test_an_enabled_unit_that_starts_a_supervisor_survives_a_reboot(observed, en
     assert ("a reboot" in str(findings(judge(observed), "UNPROTECTED")[own.WORKER])) != enabled
 
 
-def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed):
+def test_reports_count_protected_nodes_and_diagnose_recommends_the_setup(observed):
     observed[own.WORKER]["observation"]["protection"] = WATCHED
     observed[own.VOTER]["observation"]["protection"] = None
     report = report_of(judge(observed), diagnose_only=True)
@@ -104,7 +104,7 @@ def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed)
     for text in (_page.as_html(report), _page.as_markdown(report)):
         assert "fully protected 0 of 8 nodes" in text and f"kills its trainings: {own.WORKER}" in text
     assert " protected=1/8 " in lines[-1]
-    assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.protect"
+    assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.setup"
 
 
 @pytest.mark.parametrize(("age", "reported"), [(600, True), (90_000, False)])

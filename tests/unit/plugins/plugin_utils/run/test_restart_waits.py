@@ -58,7 +58,7 @@ def test_a_rollback_checks_the_jobs_against_the_files_that_it_would_restore(prev
     restart(node, 60.0, BACK)
     assert node.calls == [f"{RESTORE}?", PROBE, RESTORE, RESTART]
     assert node.given[0] == node.given[2]
-    assert node.given[0]["retain"] == BACK["retain"]
+    assert node.given[0]["retain"] == [*BACK["retain"], "token"]
     assert (node.given[1]["busy"], node.given[1]["service_files"]) == ("wait", service_files)
 
 
