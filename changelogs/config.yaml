@@ -8,7 +8,7 @@ changelog_filename_version_depth: 0
 changes_file: changelog.yaml
 changes_format: combined
 ignore_other_fragment_extensions: true
-keep_fragments: true
+keep_fragments: false
 mention_ancestor: true
 flatmap: true
 new_plugins_after_name: removed_features

@@ -1,6 +1,0 @@
-# Copyright (c) 2026, RingRift P2P contributors
-# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
----
-release_summary: >-
-  The first release. It diagnoses and repairs a cluster that ``distributed_hosts.yaml`` describes.
