@@ -10,6 +10,7 @@ import typing as t
 
 from ....module_utils._node import address as addresses
 from ..._base._node_plan import NodeClass
+from ..._facts._facts import responds
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -29,11 +30,12 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     if node.host["tailscale_only"] and not node.host["overlay"]:
         # No seed can help it, and another rule says so.
         return
+    failures = [_why_unusable(seed, node) for seed in dialled]
     if effective and node.plan["class"] == "outside" and all(addresses.is_tailscale(seed) for seed in effective):
         finding = _findings.make("SEEDS_OVERLAY_ONLY", node.name, [f"current seeds: {', '.join(dialled)}"])
         yield _repairs.deferred_if_connected(finding, node)
-    elif effective and all(seed in probes and not probes[seed]["health"] for seed in dialled):
-        evidence = [probes[seed]["error"] or f"{seed}: no response" for seed in dialled]
+    elif effective and all(failures):
+        evidence = list(filter(None, failures))
         if set(node.plan["peers"]) - set(dialled):
             finding = _findings.make("SEEDS_UNREACHABLE.better_seeds", node.name, evidence)
             yield _repairs.deferred_if_connected(finding, node)
@@ -50,6 +52,28 @@ def find(node: NodeView) -> t.Iterator[Finding]:
         yield _findings.make("SEEDS_NOT_LASTING", node.name, evidence)
 
 
+def _why_unusable(seed: str, node: NodeView) -> str | None:
+    """Return why the node can't join through a seed, or None if it may."""
+    if probe := node.observation["candidates"].get(seed):
+        return None if probe["health"] else probe["error"] or f"{seed}: no response"
+    # A check of today's RingRift only probes members on Tailscale, so other seeds are evaluated by their address.
+    if not node.host["tailscale_only"] or node.connected or not responds(node.observation):
+        return None
+    host = seed.rpartition(":")[0]
+    if addresses.kind(host) == addresses.PUBLIC:
+        return f"{seed} is a public address, to which RingRift does not send its token"
+    if addresses.is_ip_address(host) and addresses.is_tailscale(host) and host not in _members_on_tailscale(node.view):
+        return f"{seed} is not the Tailscale address of a member"
+    return None
+
+
+def _members_on_tailscale(view: ClusterView) -> set[str | None]:
+    """Return the members' Tailscale addresses, from the hosts file and from the nodes."""
+    members = {view.cluster["hosts"][name]["tailscale_address"] for name in view.members}
+    members.update(address for node in view.observed.values() for address in node["overlay"]["addresses"])
+    return members
+
+
 def _retired(node: NodeView) -> t.Iterator[Finding]:
     """Report the address of a machine that is gone, in the node's files and in its process."""
     found = node.view.plan.get("retired_seeds", {}).get(node.name)
@@ -62,8 +86,7 @@ def _retired(node: NodeView) -> t.Iterator[Finding]:
 
 def check_built_in(view: ClusterView) -> t.Iterator[Finding]:
     """Report each built-in seed that accepts connections and is no member, because it gets the token."""
-    members = {view.cluster["hosts"][name]["tailscale_address"] for name in view.members}
-    members.update(address for node in view.observed.values() for address in node["overlay"]["addresses"])
+    members = _members_on_tailscale(view)
     for seed in sorted({seed for node in view.observed.values() for seed in node["seeds"]["answering"]}):
         try:
             host = addresses.split_host_port(seed)[0]

@@ -119,6 +119,27 @@ def test_a_built_in_seed_that_answers_is_reported_unless_it_is_a_member(seed, is
     assert not finding or seed in finding["evidence"][0]
 
 
+@pytest.mark.parametrize("is_connected", [True, False])
+@pytest.mark.parametrize(
+    ("seeds", "reasons"),
+    [
+        (["100.99.0.1:8770"], ["not the Tailscale address of a member"]),
+        (["198.51.100.1:8770", "100.99.0.1:8770"], ["public address", "not the Tailscale address of a member"]),
+        (["100.99.0.1:8770", "100.64.7.2:8770"], []),
+        (["hetzner-a.example.ts.net:8770"], []),
+        (["hetzner-a:8770"], []),
+    ],
+)
+def test_seeds_that_no_check_probes_explain_a_disconnected_node(seeds, reasons, is_connected):
+    observed = observed_today(hosts_file())
+    observed = observed if is_connected else healthy.unheard(observed, LAST)
+    observed[LAST]["observation"]["seeds"]["effective"] = seeds
+    finding = judged(hosts_file(), observed)[0].get("SEEDS_UNREACHABLE.better_seeds", {"evidence": []})
+    expected = [] if is_connected else reasons
+    assert len(finding["evidence"]) == len(expected)
+    assert all(reason in line for reason, line in zip(expected, finding["evidence"]))
+
+
 def test_a_closed_port_gets_no_advice_about_relays():
     text = hosts_file()
     observed, cluster = observed_today(text), _parser.parse(text, "hosts.yaml")
