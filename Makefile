@@ -103,9 +103,6 @@ scenarios: ## the longer scenarios, and the demo
 	$(MAKE) molecule SCENARIOS="roles $(if $(SHORT),,default nat seeds voters lost_voters cluster field releases deployed)"
 	$(if $(SHORT),,$(MAKE) demo demo-down OPTIONS=--small)
 
-# These programs build their clusters from public addresses.
-chaos safety operator drill: export LAB_FIELD_VERSION := earlier
-
 chaos: host ## inject faults into the lab while runs restart its nodes
 	$(BIN)/python tests/lab/chaos/chaos.py $(if $(SHORT),--short)
 

@@ -18,7 +18,7 @@ from datetime import datetime, timezone
 import origin
 from archive import File
 from image import PACKAGES, PYTHON
-from topology import COORDINATOR, FIELD_SCALE, HUNG, IS_TODAY, LOCKED, NO_RELAY, OVERLAY_SEEDS, PORT
+from topology import COORDINATOR, FIELD_SCALE, FORMER_SEEDS, HUNG, IS_TODAY, LOCKED, NO_RELAY, OVERLAY_SEEDS, PORT, VAST
 
 
 def by_node(text):
@@ -56,7 +56,7 @@ HANGING = os.environ.get("LAB_FIELD_HUNG", HUNG).split()
 # These settings of the stand-in are the same on all nodes, also on those that a run installs.
 COMMON_ENVIRONMENT = {"RINGRIFT_FIELDLIKE_SCALE": f"{FIELD_SCALE:g}"}
 if os.environ.get("LAB_FIELD_SELFPLAY"):
-    COMMON_ENVIRONMENT["RINGRIFT_FIELDLIKE_SELFPLAY"] = "1"
+    COMMON_ENVIRONMENT.update(RINGRIFT_FIELDLIKE_SELFPLAY="1", RINGRIFT_SELFPLAY_AUTOSTART="1")
 COORDINATOR_BY_ENVIRONMENT = "vultr-a100-40gb"
 ENV_LOCAL = "# copied from the coordinator\nRINGRIFT_IS_COORDINATOR=true\nRINGRIFT_LOG_LEVEL=INFO\n"
 # It has nothing to do with RingRift, and its process has the number in a stale claim.
@@ -123,8 +123,13 @@ OTHER_STARTS = {"shell_with_files": _shell_with_files, "by_hand": _by_hand, "on_
 
 
 def overlay_seeds(known):
-    """The addresses of the built-in list, all in the overlay."""
+    """Return the Tailscale addresses of the seeds."""
     return [f"{known[name].overlay}:{PORT}" for name in OVERLAY_SEEDS]
+
+
+def built_in_seeds(known):
+    """Return the seeds in RingRift's source."""
+    return list(FORMER_SEEDS) if IS_TODAY else overlay_seeds(known)
 
 
 def relay_addresses(node, known):
@@ -135,11 +140,13 @@ def relay_addresses(node, known):
 def start_of(node, known):
     """How the node starts, as tests/fixtures/fieldlike/starts.py takes it."""
     seeds = overlay_seeds(known)
+    if IS_TODAY and node.name in NO_RELAY:
+        seeds = [f"{known[name].public}:{PORT}" for name in OVERLAY_SEEDS]
     relays = [] if IS_TODAY or node.name in NO_RELAY or not node.inbound_blocked else relay_addresses(node, known)
     # Units and cron lines give the repository's root, others the folder below it; both stand in the field.
     root = os.path.dirname(node.path) if node.provider in BY_ROOT and node.path.endswith("/ai-service") else node.path
     words = ["--port", str(PORT), "--ringrift-path", root]
-    if node.overlay:
+    if node.name not in VAST:
         words += ["--peers", ",".join([*relays, *(seed for seed in seeds if seed not in relays)])]
     if relays:
         words += ["--relay-peers", ",".join(relays)]

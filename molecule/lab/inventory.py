@@ -21,6 +21,8 @@ FOLDER = os.path.join(WORK, "inventory")
 KEY = os.path.join(WORK, "id_ed25519")
 HOST_KEY = os.path.join(WORK, "ssh_host_ed25519_key")
 OTHER_HOST_KEY = os.path.join(WORK, "other_ssh_host_ed25519_key")
+# A run reads it if RINGRIFT_CLUSTER_AUTH_TOKEN_FILE names it.
+TOKEN_FILE = os.path.join(WORK, "cluster_auth_token")
 KNOWN_HOSTS = os.path.join(WORK, "known_hosts")
 # A script on each node that connects its standard input and output to the node's SSH server.
 SSH_RELAY = "/usr/local/sbin/lab-ssh-relay"
@@ -149,6 +151,11 @@ def write(known, chosen, only):
             ),
         )
     return os.path.join(FOLDER, "p2p.yml")
+
+
+def store_token(token: str) -> None:
+    """Give the controller the cluster's token, which it needs to install a machine."""
+    _write(TOKEN_FILE, f"{token}\n", 0o600)
 
 
 def edit_voters(voters):

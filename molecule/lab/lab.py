@@ -25,6 +25,7 @@ import argparse
 import dataclasses
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -46,6 +47,10 @@ sys.path.insert(0, os.path.join(topology.ROOT, "playbooks", "collections"))
 sys.dont_write_bytecode = True
 # The stand-in's heartbeats lie up to 110 of RingRift's seconds apart.
 WINDOW = 130 * topology.FIELD_SCALE
+# Whatever starts, restarts or names an orchestrator.
+STARTUP_FILES = re.compile(
+    r"^(/etc/(systemd/system|ringrift|default|cron\.d)/|/var/spool/cron/|/root/onstart\.sh$|.*/\.env\.local$)"
+)
 # What checks and installations use of NumPy, and of a PyTorch with CUDA.
 PACKAGES = {
     "numpy/__init__.py": "ones = lambda shape, dtype: 1\nallclose = lambda actual, expected: actual == expected\n",
@@ -174,9 +179,11 @@ def raise_nodes(names, only, empty=()):
     containers.create_networks(topology.PUBLIC, topology.OVERLAY)
     containers.remove({node.name for node in chosen})
     inventory.write(known, chosen, only)
+    if installed and topology.IS_TODAY:
+        inventory.store_token(broken.TOKEN)
     for name in empty:
         _configure_stand_in(name)
-    origin.create(broken.overlay_seeds(known))
+    origin.create(broken.built_in_seeds(known))
     origin.serve(base)
     flags, now, hosts_file = containers.init_flags(), time.time(), inventory.hosts_file()
 
@@ -310,6 +317,19 @@ def snapshot():
         return json.loads(answer)
 
     return containers.everywhere(ask, containers.running(), workers=os.cpu_count() or 2)
+
+
+def startup_files(taken):
+    """Return the startup files of each node in a snapshot, as a rollback has to restore them.
+
+    A repair opens the private folder /etc/ringrift, and makes the operator's files in it private for good instead.
+    """
+    found = {name: {} for name in taken}
+    for name, node in taken.items():
+        for path in filter(STARTUP_FILES.match, node["files"]):
+            state = node["files"][path]
+            found[name][path] = state.replace(" 0644 ", " 0600 ") if path.startswith("/etc/ringrift/") else state
+    return found
 
 
 def differences(before, after):

@@ -43,16 +43,17 @@ OTHERS = (
 MAC = "mac-studio"
 WITH_MAC = bool(os.environ.get("LAB_MAC"))
 NAMES = LAMBDA + VAST + OTHERS + ((MAC,) if WITH_MAC else ())
-# These nodes are disconnected: by a stale lock, by a hung event loop, and because they have no relay or reach no seed.
+# These nodes are disconnected: by a stale lock, by a hung event loop, and because they reach no seed or have no relay.
 LOCKED = ("lambda-gh200-2", "lambda-gh200-5")
 HUNG = "lambda-gh200-11"
+# Today's RingRift needs no relay, so there they only know public seeds, on which it does not listen.
 NO_RELAY = ("lambda-gh200-8", "lambda-gh200-9")
 OUTSIDE = (*LOCKED, HUNG, *NO_RELAY, *VAST)
-# A small cluster: three voters, a stale lock, no relay, and unreachable seeds.
+# A small cluster: three voters, a stale lock, and three nodes that can't reach the others.
 SMALL = ("hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb", LOCKED[0], NO_RELAY[1], VAST[0], VAST[3])
 # The public seeds that the lab's inventory pins.
 PINNED = ("vultr-a100-20gb", "hetzner-cpu1", "nebius-h100-3")
-# What the built-in lists of the field hold: addresses in the overlay, all of them.
+# The nodes' own startup files list the Tailscale addresses of these.
 OVERLAY_SEEDS = ("hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb", "nebius-h100-3")
 COORDINATOR = "hetzner-cpu1"
 
@@ -65,6 +66,8 @@ PUBLIC = ipaddress.ip_network(f"{LAB_PUBLIC}0/24")
 OVERLAY = ipaddress.ip_network(f"{LAB_OVERLAY}0/24")
 # A rented container is reached through its provider's gateway; in the lab the gateway is the node's own address.
 FIRST_GATEWAY_ADDRESS = 200
+# The seeds that today's RingRift has built in belong to machines that no longer exist.
+FORMER_SEEDS = tuple(f"{LAB_OVERLAY}{number}:{PORT}" for number in range(240, 245))
 
 
 @dataclass(frozen=True)
@@ -86,6 +89,11 @@ class Node:
     def provider(self):
         """The provider, from the name's prefix."""
         return self.name.split("-", 1)[0]
+
+    @property
+    def listen_address(self):
+        """The address at which its orchestrator responds to other machines."""
+        return self.overlay if IS_TODAY else self.public
 
     @property
     def has_gpu(self):
@@ -119,11 +127,19 @@ def _with_mac(text):
     return text.replace("\np2p_voters:\n", f"\npreferred_leader: {MAC}\np2p_voters:\n", 1)
 
 
+def _with_vast_on_tailscale(text):
+    """Return the hosts file with Tailscale addresses at Vast.ai, because today's RingRift does not start without."""
+    for number, name in enumerate(VAST, FIRST_GATEWAY_ADDRESS):
+        text = text.replace(f"\n  {name}:\n", f"\n  {name}:\n    tailscale_ip: {EXAMPLE_OVERLAY}{number}\n")
+    return text.replace("containers without systemd or Tailscale", "containers without systemd")
+
+
 def hosts_text():
     """The example file with the lab's addresses; raises LabError where there is none."""
     try:
         with open(EXAMPLE, encoding="utf-8") as stream:
             text = _with_mac(stream.read()) if WITH_MAC else stream.read()
+            text = _with_vast_on_tailscale(text) if IS_TODAY else text
             return text.replace(EXAMPLE_PUBLIC, LAB_PUBLIC).replace(EXAMPLE_OVERLAY, LAB_OVERLAY)
     except OSError as error:
         raise LabError(f"the lab is laid out after {EXAMPLE}, which cannot be read: {error}") from error
@@ -160,7 +176,7 @@ def nodes(document):
         found[name] = Node(
             name=name,
             public=public,
-            overlay="" if gateway else _inside(OVERLAY, entry.get("tailscale_ip")),
+            overlay=_inside(OVERLAY, entry.get("tailscale_ip")),
             user=user,
             path=home + path[1:] if path.startswith("~") else path,
             systemd=not name.startswith(("vast-", "runpod-", "mac-")),

@@ -31,7 +31,7 @@ class Watch(Observer):
     def __init__(self):
         known = topology.nodes(topology.load())
         self.said = []
-        super().__init__({name: f"{known[name].public}:{topology.PORT}" for name in NODES})
+        super().__init__({name: f"{known[name].listen_address}:{topology.PORT}" for name in NODES})
 
     def take(self, voter, answer):
         self.said.append((time.monotonic(), voter, answer))

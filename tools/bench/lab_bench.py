@@ -29,7 +29,7 @@ LAB = [sys.executable, str(ROOT / "molecule" / "lab" / "lab.py")]
 INVENTORY = Path(inventory.FOLDER, "p2p.yml")
 SIZES = {7: topology.SMALL, 22: topology.NAMES}
 # Cron would take up to a minute to start RunPod's node.
-LAB_ENVIRONMENT = {"LAB_FIELD_VERSION": "earlier", "LAB_FIELD_STARTS": "runpod-a100-1:on_start"}
+LAB_ENVIRONMENT = {"LAB_FIELD_STARTS": "runpod-a100-1:on_start"}
 PING = ("adhoc", "p2p", "--module-name=ping")
 REPEATED = {"status": "status", "diagnose": "diagnose", "idle run": "stabilize"}
 

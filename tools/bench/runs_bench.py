@@ -33,7 +33,7 @@ def run(case: str, playbook: str, *options: str) -> None:
 
 def main() -> None:
     """Measure the runs in a new lab, and remove it."""
-    environment = {**os.environ, "LAB_FIELD_VERSION": "earlier", "LAB_MAC": "1", "LAB_FIELD_COORDINATORS": LEADER}
+    environment = {**os.environ, "LAB_MAC": "1", "LAB_FIELD_COORDINATORS": LEADER}
     subprocess.run([*LAB, "host"], check=True, stdout=subprocess.DEVNULL)
     try:
         command = [*LAB, "break", "--only", LEADER, *VOTERS, *WORKERS]

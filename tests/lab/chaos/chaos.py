@@ -158,7 +158,7 @@ class Chaos:
 
     def watch(self):
         """A new observer over all voters."""
-        return Observer({name: f"{self.known[name].public}:{topology.PORT}" for name in self.voters()}).start()
+        return Observer({name: f"{self.known[name].listen_address}:{topology.PORT}" for name in self.voters()}).start()
 
     def wanted(self, **more):
         """Variables that change the configuration of every node, so that every node is restarted."""
@@ -443,7 +443,7 @@ class Chaos:
             name = observer.leader() if leader else self._other_voter(observer)
             if name is None:
                 raise ChaosError("there is no leader to strike")
-            return kind(name, self.known[name].public, containers.execute, *more(name))
+            return kind(name, self.known[name].listen_address, containers.execute, *more(name))
 
         return make
 
@@ -458,7 +458,7 @@ class Chaos:
             for address in (self.known[name].public, self.known[name].overlay)
             if address
         ]
-        one, two = ((name, self.known[name].public, containers.execute, others) for name in pair)
+        one, two = ((name, self.known[name].listen_address, containers.execute, others) for name in pair)
         return faults.Split(*one, partner=faults.Split(*two))
 
     @staticmethod
@@ -485,7 +485,7 @@ class Chaos:
         clocks = {
             name: faults.ClockStep(
                 name,
-                self.known[name].public,
+                self.known[name].listen_address,
                 containers.execute,
                 lambda name=name: (self.observer.answers(name) or {}).get("timestamp"),
             )
@@ -504,7 +504,7 @@ class Chaos:
             "state": "restarted",
             "node_id": "{{ inventory_hostname }}",
             "voters": self.voters(),
-            "endpoints": {name: [f"{self.known[name].public}:{topology.PORT}"] for name in self.voters()},
+            "endpoints": {name: [f"{self.known[name].listen_address}:{topology.PORT}"] for name in self.voters()},
             "window": inventory.FIELD_SETTINGS["p2p_window"],
             "guard_timeout": 2 * inventory.FIELD_SETTINGS["p2p_window"],
             "join_timeout": 10,
@@ -532,7 +532,7 @@ class Chaos:
             self.settled(self.observer)
             leader = self.observer.leader()
             hung = [voter for voter in self.voters() if voter != leader][:spare]
-            stopped = [faults.Stopped(voter, self.known[voter].public, containers.execute) for voter in hung]
+            stopped = [faults.Stopped(voter, self.known[voter].listen_address, containers.execute) for voter in hung]
             healthy = [voter for voter in self.voters() if voter not in hung]
             playbook = self._roll_voters(healthy)
             before, observer = self.processes(), self.watch()

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Watches the voters of a cluster from outside, about twelve times a second each, and counts what must not happen.
 
-    observer.py '{"hetzner-cpu1": "198.51.100.11:8770", ...}' [--seconds N] [--output FILE]
+    observer.py '{"hetzner-cpu1": "100.64.0.51:8770", ...}' [--seconds N] [--output FILE]
 
 It asks /health, which needs no token. It shares no code with the collection's own judgement, so that it can prove
 that wrong. What it calls:

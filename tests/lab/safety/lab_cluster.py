@@ -25,6 +25,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "molecule" / "lab"))
 
 import archive
+import broken
 import containers
 import image
 import lab
@@ -48,8 +49,7 @@ python3 -m venv --without-pip ai-service/venv
 printf 'venv\\nlogs\\ndata\\np2p_state\\nconfig\\n__pycache__\\n.env.local\\n' >.gitignore
 # All nodes need the same commits, whichever scripts their startup method adds.
 printf '%s\\n' {" ".join(METHOD_SCRIPTS)} >>.gitignore
-# RingRift's software has ignored the coordinator flag in .env.local since February 2026.
-export GIT_AUTHOR_DATE=2026-01-20T00:00:00Z GIT_COMMITTER_DATE=2026-01-20T00:00:00Z
+export GIT_AUTHOR_DATE={origin.DATE} GIT_COMMITTER_DATE={origin.DATE}
 git() {{ command git -c user.name=lab -c user.email=lab@example.com "$@"; }}
 git init -q -b main && git add -A && git commit -q -m one
 echo '# two' >>ai-service/scripts/p2p/jobs.py && git commit -qam two
@@ -86,15 +86,20 @@ class Node(t.NamedTuple):
     voter: bool
     has_job: bool
     public: str
+    # It is empty on a node with the earlier RingRift.
+    overlay: str
     # The factor by which the stand-in multiplies all of RingRift's intervals.
     scale: float = SCALE
-    overlay = ""
     has_gpu = inbound_blocked = False
     user, home = "root", "/root"
 
     @property
     def systemd(self):
         return METHODS[self.method].systemd
+
+    @property
+    def listen_address(self):
+        return self.overlay or self.public
 
     def run(self, script, user="root", check=True):
         """Run a shell script in the orchestrator's folder."""
@@ -106,26 +111,30 @@ class Node(t.NamedTuple):
     def responds(self, timeout=20):
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-                f"http://{self.public}:8770/health", timeout=timeout
+                f"http://{self.listen_address}:8770/health", timeout=timeout
             ):
                 return True
         except OSError:
             return False
 
 
-def nodes_of(specifications):
+def nodes_of(specifications, is_today=True):
     """Return nodes for (method, voter, has job). The first one is the coordinator."""
     nodes = []
     for number, (method, voter, has_job) in enumerate(specifications):
         provider = "hetzner" if METHODS[method].systemd else "vast"
         name = f"{provider}-{method}-{number}"
-        nodes.append(Node(name, method, voter, has_job, f"{topology.LAB_PUBLIC}{number + 11}"))
+        overlay = f"{topology.LAB_OVERLAY}{number + 11}" if is_today else ""
+        nodes.append(Node(name, method, voter, has_job, f"{topology.LAB_PUBLIC}{number + 11}", overlay))
     return nodes
 
 
 def _hosts_file(nodes):
     common = {"ssh_user": "root", "ringrift_path": PATH, "status": "ready", "role": "cpu_selfplay", "gpu": "none"}
-    hosts = {node.name: {**common, "ssh_host": node.public, "p2p_public_host": node.public} for node in nodes}
+    hosts = {}
+    for node in nodes:
+        key = "tailscale_ip" if node.overlay else "p2p_public_host"
+        hosts[node.name] = {**common, "ssh_host": node.public, key: node.listen_address}
     hosts[nodes[0].name]["role"] = "coordinator"
     voters = [node.name for node in nodes if node.voter]
     return yaml.safe_dump({"p2p_voters": voters, "elo_sync": {"coordinator": nodes[0].name}, "hosts": hosts})
@@ -133,7 +142,7 @@ def _hosts_file(nodes):
 
 def own_files(node, nodes):
     """Return the operator's files of a node as {path: text}, and the command that starts its orchestrator."""
-    peers = ",".join(f"{other.public}:8770" for other in nodes[:4] if other is not node)
+    peers = ",".join(f"{other.listen_address}:8770" for other in nodes[:4] if other is not node)
     arguments = ["scripts/p2p_orchestrator.py", "--node-id", node.name, "--peers", peers, "--no-zombie-check"]
     method = METHODS[node.method]
     # systemd and supervisord need an absolute path. People type the relative one.
@@ -186,12 +195,15 @@ def create(nodes):
                 f"{PATH}/{path.relative_to(origin.STAND_IN)}", path.read_bytes(), mode=path.stat().st_mode & 0o755
             )
             for path in source
+            if node.overlay or path.name != "access_policy.py"
         ]
         code.append(archive.File(f"{PATH}/config/distributed_hosts.yaml", hosts_file))
         code += [archive.File(path, text, mode=0o755) for path, text in files.items() if path.startswith(PATH)]
-        containers.create(
-            node, tag, flags, archive.pack([*lab._plain_files(node), *code], time.time(), lab._plain_folders(node))
-        )
+        folders = lab._plain_folders(node)
+        if node.overlay:
+            code.append(archive.File(broken.TOKEN_FILE, f"{broken.TOKEN}\n", mode=0o600, owner=user))
+            folders.append((os.path.dirname(broken.TOKEN_FILE), user, 0o700))
+        containers.create(node, tag, flags, archive.pack([*lab._plain_files(node), *code], time.time(), folders))
         containers.docker("start", containers.PREFIX + node.name)
         node.run(f"chown -R {user}: {PATH}/..; [ {user} = ubuntu ] || chown root: /home/ubuntu")
         node.run(SETUP, user)

@@ -23,8 +23,8 @@ from startup_methods import METHODS
 
 CHANGED = {"orchestrator_environment": {"RINGRIFT_LOG_LEVEL": "debug"}}
 BROKEN = {"orchestrator_extra_args": ["--no-such-option"]}
-# One of the five causes: a copied file that marks a worker as coordinator.
-COORDINATOR_FLAG = "echo RINGRIFT_IS_COORDINATOR=true >.env.local"
+# The stand-in's event loop hangs on this signal. No startup method notices that, so only a run repairs it.
+HANG = "pkill -USR1 -f '^[^ ]*python[^ ]* scripts/p2p_orchestrator'"
 UNDO = "python3 -I /etc/ringrift/undo.pyz --now"
 RECOVERY_SECONDS = 90
 # Startup methods per cluster. The heartbeats of a cluster grow with the square of its size.
@@ -46,7 +46,7 @@ class Operation(t.NamedTuple):
 
 OPERATIONS = (
     Operation("setting that prevents startup", "stabilize", BROKEN, "previous"),
-    Operation("repair", "stabilize", {}, "ours", COORDINATOR_FLAG),
+    Operation("repair", "stabilize", {}, "ours", HANG),
     Operation("keeper: changed setting", "stabilize", CHANGED, "ours", under_keeper=True),
     Operation(
         "keeper: setting that prevents startup", "stabilize", {**CHANGED, **BROKEN}, "previous", under_keeper=True
@@ -54,7 +54,7 @@ OPERATIONS = (
     Operation("keeper: update", "update", CHANGED, "ours", under_keeper=True),
     Operation("keeper: rollback", "rollback", {}, "ours", under_keeper=True),
     Operation("undo.pyz", None, {}, "original"),
-    Operation("changed setting", "stabilize", CHANGED, "ours", "rm -f .env.local"),
+    Operation("changed setting", "stabilize", CHANGED, "ours"),
     Operation("rollback", "rollback", {}, "original"),
     Operation("disable watchdogs", "stabilize", {**CHANGED, "orchestrator_disable_rivals": True}, "ours"),
     Operation("rollback of disabled watchdogs", "rollback", {}, "original"),
@@ -112,10 +112,15 @@ def observe(node, nodes):
     return Observation(node.responds(), orchestrator, job, watchdogs, seen["files"], is_watched, has_keeper)
 
 
+def has_restarted(before, after):
+    """Return whether the orchestrator is another process than before."""
+    return (before.orchestrator or {}).get("pid") != (after.orchestrator or {}).get("pid")
+
+
 def harm(node, operation, original, before, after, report, may_kill_job):
     """Yield the invariants that a run has violated on a node."""
     method = METHODS[node.method]
-    if before.responds and not after.responds:
+    if (before.responds or has_restarted(before, after)) and not after.responds:
         yield "no orchestrator responds afterwards"
     if before.job and after.job != before.job:
         if not may_kill_job:
@@ -131,7 +136,7 @@ def harm(node, operation, original, before, after, report, may_kill_job):
         is_own_unit = "ringrift-p2p.service" in path
         if after.files[path] != text and (is_own_unit or not (after.generation or after.is_watched)):
             yield f"{path} was changed"
-    restarted = (before.orchestrator or {}).get("pid") != (after.orchestrator or {}).get("pid")
+    restarted = has_restarted(before, after)
     outcomes = [item["outcome"] for item in report.get("restarts", []) if item["node"] == node.name]
     if operation.playbook and restarted != (outcomes in (["done"], ["rolled back"], ["failed"])):
         yield f"the report says {outcomes}, but the orchestrator was {'' if restarted else 'not '}restarted"
@@ -141,7 +146,7 @@ def harm(node, operation, original, before, after, report, may_kill_job):
 
 def incomplete(node, operation, original, before, after, report):
     """Yield what an operation has failed to do. Refusing to act is not a pass."""
-    is_same = (before.orchestrator or {}).get("pid") == (after.orchestrator or {}).get("pid")
+    is_same = not has_restarted(before, after)
     if operation.result == "same":
         yield from [] if is_same else ["the orchestrator was restarted"]
         yield from [] if after.is_watched == (operation.playbook == "protect") else [f"watched: {after.is_watched}"]

@@ -32,7 +32,7 @@ METHODS["wrapper"] = Method(
     METHODS["unit"].command,
 )
 METHODS["bound"] = METHODS["nohup"]._replace(
-    command=METHODS["nohup"].command.replace("{command}", "{command} --host $(hostname -I | cut -d' ' -f1)")
+    command=METHODS["nohup"].command.replace("{command}", "{command} --host $(hostname -I | grep -o '100[.]64[.0-9]*')")
 )
 MISTYPED = {"orchestrator_extra_args": ["--no-such-option"]}
 CHANGED = {"orchestrator_environment": {"RINGRIFT_LOG_LEVEL": "debug"}}
@@ -42,8 +42,9 @@ QUIET_SECONDS = 20
 
 
 class Cluster:
-    def __init__(self, *methods):
-        self.nodes = lab_cluster.nodes_of([*[("unit", True, False)] * 3, *((name, False, False) for name in methods)])
+    def __init__(self, *methods, is_today=True):
+        workers = [(name, False, False) for name in methods]
+        self.nodes = lab_cluster.nodes_of([*[("unit", True, False)] * 3, *workers], is_today)
         self.workers, self.failures = self.nodes[3:], 0
         lab_cluster.create(self.nodes)
         self.expect("the cluster forms", self.nodes, lambda node: node.responds(), 120)
@@ -263,7 +264,7 @@ def preview():
 
 
 def bound_address():
-    """An orchestrator that only listens on its own address is watched and restarted like any other."""
+    """An orchestrator that is started with `--host` is watched and restarted like any other."""
     cluster = Cluster("bound")
     (node,), settings = cluster.workers, {"orchestrator_hang_seconds": 20}
     cluster.check("protect succeeds", cluster.play("protect", **settings) == 0)
@@ -278,7 +279,8 @@ def bound_address():
 
 def earlier_keepers():
     """Nodes with the keeper of an earlier release spare their trainings, and can get the current keeper."""
-    cluster = Cluster("unit", "on-start", "unit", "on-start", "nohup")
+    # Those releases only support the earlier RingRift.
+    cluster = Cluster("unit", "on-start", "unit", "on-start", "nohup", is_today=False)
     first, second, watched = cluster.workers[:2], cluster.workers[2:4], cluster.workers[4:]
     kept = first + second
     with tempfile.TemporaryDirectory() as oldest, tempfile.TemporaryDirectory() as latest:

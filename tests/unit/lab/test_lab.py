@@ -75,9 +75,17 @@ def test_lab_has_the_reports_nodes_in_the_places_of_the_example(known):
         "vultr-a100-20gb",
     ]
     assert {node.provider for node in known.values() if not node.systemd} == {"vast", "runpod"}
-    assert all(not node.overlay for name, node in known.items() if name.startswith("vast-"))
     assert known["nebius-h100-1"].path == "/home/ubuntu/ringrift/ai-service"
     assert known["vast-29128352"].path == "/workspace/ringrift/ai-service"
+
+
+@pytest.mark.parametrize("is_today", [True, False])
+def test_vast_is_only_on_tailscale_where_ringrift_needs_it(is_today, monkeypatch):
+    import topology
+
+    monkeypatch.setattr(topology, "IS_TODAY", is_today)
+    outside = {name for name, node in topology.nodes(topology.load()).items() if not node.overlay}
+    assert outside == (set() if is_today else set(topology.VAST))
 
 
 def test_every_fault_of_the_file_is_told_at_once():
@@ -124,17 +132,19 @@ def checkout(known, tmp_path, monkeypatch):
     import origin
 
     monkeypatch.setattr(origin, "CHECKOUT", tmp_path / "ringrift")
-    origin.create(broken.overlay_seeds(known))
+    origin.create(broken.built_in_seeds(known))
     return origin.CHECKOUT
 
 
-def test_the_repository_has_only_tailscale_seeds_built_in(known, checkout):
+def test_the_repository_has_only_tailscale_seeds_of_former_machines_built_in(known, checkout):
     import origin
+    import topology
 
     tree = ast.parse(origin.git("show", f"origin/main:ai-service/{origin.SEED_LIST}"))
     (seeds,) = (ast.literal_eval(node.value) for node in tree.body if isinstance(node, ast.AnnAssign))
-    assert len(seeds) == 4
-    assert set(seeds) <= {f"{node.overlay}:8770" for node in known.values() if node.voter}
+    assert len(seeds) == 5
+    assert all(seed.startswith(topology.LAB_OVERLAY) for seed in seeds)
+    assert set(seeds).isdisjoint(f"{node.overlay}:8770" for node in known.values())
 
 
 def test_source_without_a_seed_list_is_refused():
@@ -169,7 +179,7 @@ def test_only_nodes_with_a_relay_before_the_repair_name_one(known, monkeypatch):
         assert peers[: len(relays)] == relays
 
 
-def test_nodes_outside_the_overlay_get_no_address_on_the_command_line(known):
+def test_nodes_at_vast_get_no_address_on_the_command_line(known):
     import broken
 
     assert all("--peers" not in broken.start_of(known[name], known).arguments for name in known if "vast-" in name)
