@@ -23,7 +23,7 @@ DRIFT = """-e '{"orchestrator_environment": {"RINGRIFT_LOG_LEVEL": "DEBUG"}}'"""
 
 @pytest.fixture
 def operator():
-    with simulation.at_work() as operator:
+    with simulation.at_work(mac_votes=True) as operator:
         yield operator
 
 
