@@ -55,8 +55,15 @@ STARTUP_FILES = re.compile(
 PACKAGES = {
     "numpy/__init__.py": "ones = lambda shape, dtype: 1\nallclose = lambda actual, expected: actual == expected\n",
     "torch/__init__.py": (
-        "from . import cuda, version\n\n__version__ = version.__version__\n\n\nclass from_numpy(int):\n"
-        "    to = cpu = numpy = lambda self, *device: self\n    __matmul__ = lambda self, other: from_numpy(2)\n"
+        "from . import cuda, optim, version\n\n__version__ = version.__version__\n\n\nclass from_numpy:\n"
+        "    def __init__(self, value):\n        self.value = value\n\n"
+        "    to = cpu = detach = requires_grad_ = sum = backward = lambda self, *device: self\n"
+        "    numpy = lambda self: self.value\n    __matmul__ = lambda self, other: from_numpy(2)\n"
+    ),
+    # Each weight of a product of two matrices of ones has a gradient of 4.
+    "torch/optim.py": (
+        "class SGD:\n    def __init__(self, weights, lr):\n"
+        "        self.step = lambda: setattr(weights[0], 'value', weights[0].value - 4 * lr)\n"
     ),
     "torch/version.py": '__version__ = "2.9.1+cu128"\ncuda = "12.8"\n',
     "torch/cuda.py": 'import os\n\n\ndef is_available():\n    return os.path.exists("/dev/nvidia0")\n',

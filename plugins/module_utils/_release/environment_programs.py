@@ -29,8 +29,6 @@ print(json.dumps({name: version(name) for name in names}))
 OPTIMIZER_STEP = """
 import importlib.util, re, sys, warnings
 def step(device):
-    if not hasattr(torch, "optim"):
-        return torch.from_numpy(numpy.ones((2, 2), dtype="float32")).to(device)
     weights = torch.from_numpy(numpy.ones((2, 2), dtype="float32")).to(device).requires_grad_()
     optimizer = torch.optim.SGD([weights], lr=0.5)
     (weights @ weights).sum().backward()
