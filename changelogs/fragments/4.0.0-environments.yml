@@ -3,6 +3,8 @@ minor_changes:
   - An installation builds its environment with a pinned uv instead of pip, from the index that the machine's pip is set up with. The
     environment has no pip, and ``ai-service/venv`` is a link to it.
   - A machine without a released Python 3.11 to 3.13 gets one from uv, and no machine needs the package ``python3-venv``.
+  - An update builds another environment if its commit changes the requirements of a node that a run has installed. Code and packages change
+    together, also in a rollback. The ``venv`` that 3.0.0 has built is kept in ``.managed-venvs/original``, and returns in an undo.
 bugfixes:
   - An installation chooses the build of PyTorch from the driver and the architecture before it downloads anything, or names the driver that is
     needed.

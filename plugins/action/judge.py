@@ -129,10 +129,25 @@ class _Check:
     def repair(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a repair."""
         self._refuse_after_other_change()
-        run_plan, lines = self._with_plan(_update_check.concluded(self._evaluate(self._common_inputs())))
+        inputs, state = self._common_inputs(), self.state
+        run_plan, lines = self._with_plan(_update_check.concluded(self._evaluate(inputs)))
+        if "builds" in run_plan and state.may_have_second_pass:
+            return self._before_builds(run_plan, inputs)
         notes = run_plan["update"]["lines"] if "update" in run_plan and run_plan["act"] else []
         agents = [f"agent    {edit.description}" for edit in _agent_setup.edits(self.state, run_plan)]
         return run_plan, lines + _mac_lines(run_plan) + agents + notes
+
+    def _before_builds(self, update: RunPlan, inputs: EvaluationInputs) -> tuple[RunPlan, list[str]]:
+        """Return the first pass of an update that needs new environments. It only repairs the disconnected nodes."""
+        request, scope = self.state.request, self.setup["scope"]
+        broken = [name for name in update["nodes"] if name not in update["before"]["state"]["connected_ids"]]
+        run_plan = _run_plan.without_work(update)
+        if broken and not (request.leader or request.gone or self.setup["settings"]["p2p_plan"]):
+            repairs = self._evaluate(inputs._replace(selected=broken, held=scope))
+            run_plan = run_plan if repairs.get("refusals") else repairs
+        # The last report compares its findings with these, which include the update.
+        run_plan["before"] = {**update["before"], "work": run_plan["before"]["work"]}
+        return self._with_plan({**run_plan, "macs": {}, "builds": update["builds"]})
 
     def _refuse_after_other_change(self) -> None:
         """Raise RunError if this run continues an update, and a node has lost its commit since."""
@@ -309,7 +324,7 @@ class _Check:
         if saved_plan and (differences := self._beyond_saved_plan(run_plan)):
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}"] if saved_plan and not run_plan.get("refusals") else []
-        if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations", "founding"))):
+        if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations", "founding", "builds"))):
             return run_plan, lines
         # The Macs and the installations have lines of their own.
         plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}, "installations": {}}, self.observed)
@@ -325,6 +340,7 @@ class _Check:
             ),
             *_plan_text.commit_changes(run_plan, _inputs.observations(self.observed)),
             *_plan_text.installations(run_plan),
+            *_plan_text.builds(run_plan),
             *_plan_text.switched_off(run_plan, _inputs.observations(self.observed)),
             *_plan_text.held_nodes(run_plan),
             *_plan_text.unprotectable_nodes(run_plan),

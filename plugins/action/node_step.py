@@ -48,6 +48,7 @@ class ActionModule(StepAction):
         "confirm": _confirm.Confirm,
         "revert": _revert.Revert,
         "install": _install.Install,
+        "build": _install.BuildEnvironment,
         "await_jobs": _await_jobs.AwaitJobs,
         "save_networks": _save_networks.SaveNetworks,
         "download_models": _fetch_models.FetchModels,

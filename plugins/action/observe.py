@@ -10,12 +10,14 @@ from ansible.errors import AnsibleError
 
 from ..module_utils._generation.restored_state import Retained
 from ..module_utils._observation.schema import Observation
-from ..plugin_utils._base import _failure_causes, _text
+from ..module_utils._release.environment_update import NextEnvironment
+from ..plugin_utils._base import _changes, _failure_causes, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._network_archive import Archive
 from ..plugin_utils._base._task_results import UpdatePreview
 from ..plugin_utils._desired import _direct_call, _node_code, _paths, _role_options
 from ..plugin_utils._desired._types import CheckoutArguments
+from ..plugin_utils._facts._validation import checked
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.calls import _modules
 from ..plugin_utils._run.calls._node_action import module_caller
@@ -72,11 +74,13 @@ class ActionModule(node_info.ActionModule):
             task_vars = {**task_vars, "ansible_facts": facts}
             if state.rolls_back:
                 result["rollback_preview"] = self._preview_rollback(state, task_vars)
-            elif not state.only_restarts_macs and (preview := self._preview_update(result["observation"], task_vars)):
+            elif not state.only_restarts_macs and (
+                preview := self._preview_update(state, result["observation"], task_vars)
+            ):
                 result["update_preview"] = preview
         return result
 
-    def _preview_update(self, observation: Observation, task_vars: Variables) -> UpdatePreview | None:
+    def _preview_update(self, state: RunState, observation: Observation, task_vars: Variables) -> UpdatePreview | None:
         """Download the commit of an update to a temporary folder, and check that the node can run it."""
         software, offered = observation["orchestrator"], observation["offered"]
         if not (offered and offered["revision"] and software["version"]) or offered["revision"] == software["revision"]:
@@ -90,6 +94,8 @@ class ActionModule(node_info.ActionModule):
         except AnsibleError:
             # They depend on the plan, so only the preparation can check the node.
             return None
+        # The setting may name the base of the environment that a run has built.
+        python = None if python == software["base_python"] else python
         arguments: CheckoutArguments = {
             "path": str(software["path"]),
             "revision": offered["revision"],
@@ -105,13 +111,21 @@ class ActionModule(node_info.ActionModule):
         found: t.Mapping[str, t.Any] = module_caller(self, task_vars)(call.module, call.arguments, True)
         error = f"it lacks packages: {found['unmet']}" if "unmet" in found else found.get("msg")
         install = _text.one_line(str(found.get("install", "")))
-        return {
+        preview: UpdatePreview = {
             "revision": offered["revision"],
             "has_access_policy": bool(found["has_access_policy"]) if "has_access_policy" in found else None,
             "error": _text.one_line(str(error)) if found.get("failed") or found.get("unreachable") else "",
             # The operator passes it to `ansible`, which decodes escapes and renders braces on the controller.
             "install": "" if "{" in install or "\\" in install else install,
         }
+        # The node's result becomes a part of the plan, so it is validated.
+        if environment := checked(found.get("environment"), NextEnvironment):
+            preview["environment"], attempt = environment, state.node(task_vars["inventory_hostname"]).installation
+            if not environment["is_built"] and (attempt.get("failed") or attempt.get("unreachable")):
+                preview["error"] = _text.one_line(_changes.failure_reason(attempt))
+            elif not environment["is_built"]:
+                preview["build"] = {**arguments}
+        return preview
 
     def _preview_rollback(self, state: RunState, task_vars: Variables) -> ActionResult:
         """Return the generation to which the node would return. If this fails, the node is skipped and reported."""

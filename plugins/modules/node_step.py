@@ -32,13 +32,14 @@ options:
       - V(confirm) checks that the process which the run has started is still up.
       - V(revert) rolls back a change with which a node has not stayed up.
       - V(install) installs RingRift on an empty machine, with M(ringrift.p2p.orchestrator_install).
+      - V(build) builds the environment for an update, with M(ringrift.p2p.orchestrator_checkout).
       - V(await_jobs) checks the node's jobs once, and starts a run on the node if they have finished.
       - V(save_networks) copies the best network and the metrics of each of its training loops to the controller.
       - V(download_models) copies the node's missing models to the controller, and V(upload_models) on to the leader.
     type: str
     choices:
-      [make_ready, write, record_locks, restart, confirm, revert, install, await_jobs, save_networks, download_models,
-       upload_models]
+      [make_ready, write, record_locks, restart, confirm, revert, install, build, await_jobs, save_networks,
+       download_models, upload_models]
     required: true
 """
 

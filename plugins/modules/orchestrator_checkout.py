@@ -13,8 +13,9 @@ description:
   - Private to the collection's playbooks and roles. It may change in any release.
   - Fetches a commit from the remote of the checkout, as the owner of the checkout and with the owner's git
     configuration and credentials.
-  - Checks that the node's interpreter has the packages that the commit adds to O(requirements), and that those whose
-    versions fit the checked-out commit still fit. Nothing is installed, and the new code is not run.
+  - If a run has built the node's environment and the commit changes its requirements, builds another one beside it.
+  - Otherwise, only checks that the interpreter has the packages that the commit adds to O(requirements), and that those
+    whose versions fit the checked-out commit still fit. The new code is never run.
   - The work tree doesn't change. M(ringrift.p2p.node_config) moves it as part of a generation.
   - Fails if tracked files have local changes other than edited lists of seeds, or if the checkout has commits that its
     remote doesn't have. Files that remain from a commit that was checked out earlier are not local changes.
@@ -76,6 +77,10 @@ options:
     description: The folder of C(pip install --user) for the orchestrator's user, such as C(/home/ubuntu/.local).
     type: path
     version_added: 1.5.0
+  gpus:
+    description: The driver of the node's GPUs, and whether the test of a new environment has to use them and may.
+    type: dict
+    version_added: 4.0.0
 seealso:
   - module: ringrift.p2p.node_config
 """
@@ -105,6 +110,12 @@ done_kinds:
   type: list
   elements: dict
   version_added: 1.7.0
+environment:
+  description: The C(target) to which C(venv) has to link with the revision, whether it C(is_built) already, and whether
+    that C(sets_aside) the environment of an earlier release.
+  returned: if the revision needs another environment
+  type: dict
+  version_added: 4.0.0
 has_access_policy:
   description: Whether the revision is today's RingRift, which requires a token and listens only on Tailscale.
   returned: if the revision was downloaded
@@ -135,6 +146,7 @@ ARGUMENTS = {
     "requirements": {"type": "list", "elements": "str", "default": []},
     "import_folders": {"type": "list", "elements": "path", "default": []},
     "user_base": {"type": "path"},
+    "gpus": {"type": "dict"},
 }
 
 

@@ -19,7 +19,7 @@ from __future__ import annotations
 import typing as t
 
 from .._node.run_names import run_name_at
-from .path_states import PathState, PathStates
+from .path_states import PathState, PathStates, is_code, is_environment
 
 # A generation is `withdrawn` if the run that wrote it has rolled it back, before it was proved.
 RecordStatus = t.Literal["applied", "replaced", "rolled_back", "withdrawn"]
@@ -249,7 +249,7 @@ def with_repairs_apart(history: History, run: str | None) -> History:
         return history
     record = records[count - 1]
     situation = record["situation"] or {}
-    code = {path for path, state in record["after"].items() if state["kind"] == "checkout"}
+    code = {path for path, state in record["after"].items() if is_code(state)}
     if not (record["proved"] and situation.get("changes") == ["code"] and set() < code < record["after"].keys()):
         return history
     repairs, update = record.copy(), record.copy()
@@ -365,9 +365,22 @@ def mark_proved(history: History, generation: str, now: float) -> History | None
 
 def referenced_digests(history: History) -> set[str]:
     """Return the digests of all file contents that the history refers to."""
+    return {state["sha256"] for _path, state in _all_states(history) if state["kind"] == "file"}
+
+
+def referenced_environments(history: History) -> dict[str, set[str]]:
+    """Return the targets to which a rollback or a reapplication could switch each link to an environment."""
+    targets: dict[str, set[str]] = {}
+    for path, state in _all_states(history):
+        if is_environment(state):
+            targets.setdefault(path, set()).add(state["target"])
+    return targets
+
+
+def _all_states(history: History) -> list[tuple[str, PathState]]:
     state_maps: list[t.Mapping[str, PathState]] = [history["origin"]]
     if history["pending"]:
         state_maps.append(history["pending"]["before"])
     for record in history["records"]:
         state_maps += [record["before"], record["after"], record.get("found") or {}]
-    return {state["sha256"] for state_map in state_maps for state in state_map.values() if state["kind"] == "file"}
+    return [pair for state_map in state_maps for pair in state_map.items()]

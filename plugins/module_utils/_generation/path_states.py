@@ -9,6 +9,7 @@ import os
 import typing as t
 
 from .._node import secrets
+from .._release.layout import STORE
 from .._ringrift.layout import HOSTS_FILE
 
 ChangeKind = t.Literal["unchanged", "created", "changed", "removed"]
@@ -70,6 +71,16 @@ def on_branch(state: PathState, branch: str | None) -> PathState:
     return (
         {**state, "branch": None if branch == "HEAD" else branch} if branch and state["kind"] == "checkout" else state
     )
+
+
+def is_environment(state: PathState) -> bool:
+    """Return whether a path is the link to an environment that a run has built."""
+    return state["kind"] == "link" and state["target"].startswith(f"{STORE}/")
+
+
+def is_code(state: PathState) -> bool:
+    """Return whether a path is a checkout or its environment. These two only change together."""
+    return state["kind"] == "checkout" or is_environment(state)
 
 
 def are_equal(path: str, first: PathState, second: PathState) -> bool:

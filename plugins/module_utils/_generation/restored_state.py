@@ -17,7 +17,7 @@ from .._node import files, hosts_digest
 from .._ringrift.launch import COORDINATOR_VARIABLE, RAFT_VARIABLE
 from .._starts.environment_files import as_environment, parse_environment_file
 from .managed_files import SETTINGS
-from .path_states import HOSTS_FILE_SUFFIX, PathState, PathStates
+from .path_states import HOSTS_FILE_SUFFIX, PathState, PathStates, is_code
 from .storage import Storage
 
 _LEADERSHIP_VARIABLES = (COORDINATOR_VARIABLE, RAFT_VARIABLE)
@@ -131,7 +131,7 @@ def without(restored: PathStates, retained: t.Container[Retained]) -> PathStates
     return {
         path: state
         for path, state in restored.items()
-        if not (state["kind"] == "checkout" and "code" in retained)
+        if not (is_code(state) and "code" in retained)
         and not (path.endswith(HOSTS_FILE_SUFFIX) and "hosts_file" in retained)
     }
 

@@ -12,8 +12,9 @@ import stat
 import typing as t
 
 from .._node import files, formats, privileges
+from .._release import environment_link
 from .._release.checkout import Checkout
-from .._release.layout import ReleaseError
+from .._release.layout import ENVIRONMENT, ORIGINAL, ReleaseError
 from . import entries, history, legacy_history, path_states
 from .entries import GenerationError, PartialChangeError
 from .history import History
@@ -96,6 +97,8 @@ class Storage:
             metadata = files.lstat(path)
             if stat.S_ISLNK(metadata.st_mode):
                 return {"kind": "link", "target": files.read_link(path)}
+            if os.path.basename(path) == ENVIRONMENT and environment_link.current_target(os.path.dirname(path)):
+                return {"kind": "link", "target": ORIGINAL}
             if not stat.S_ISREG(metadata.st_mode):
                 description = "directory" if stat.S_ISDIR(metadata.st_mode) else "device, socket or pipe"
                 return {"kind": "other", "what": description}
@@ -182,6 +185,9 @@ class Storage:
     def _put_in_place(self, path: str, staged: str, state: PathState) -> None:
         if state["kind"] == "checkout":
             Checkout(path).switch(state["revision"], state["branch"])
+            return
+        if path_states.is_environment(state):
+            environment_link.put_in_place(path, staged, state["target"])
             return
         if state["kind"] == "absent":
             files.remove(path)

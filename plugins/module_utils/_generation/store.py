@@ -16,6 +16,7 @@ import typing as t
 
 from .._node import files, privileges
 from .._node.changes import Change
+from .._release import environment_link
 from .._release.checkout import Checkout
 from .._release.layout import ReleaseError
 from .._ringrift.launch import TOKEN_FILE
@@ -188,6 +189,8 @@ class Store:
             new_history = history.mark_proved(old_history, generation, self.clock())
             if new_history is not None and not check:
                 self.storage.save(new_history)
+                for path, targets in history.referenced_environments(new_history).items():
+                    environment_link.delete_unused(os.path.dirname(path), targets)
             return self._unchanged(new_history or old_history)
 
     def has_proved_generation(self) -> bool:
@@ -291,9 +294,10 @@ class Store:
         for path, state in after.items():
             if before[path]["kind"] == "other":
                 errors.append(f"{path} is a {before[path]['what']} now; move it away, then repeat the run")
-            if state["kind"] == "link" and not os.path.lexists(path_states.link_target(path, state)):
+            is_changed = not path_states.are_equal(path, before[path], state)
+            if state["kind"] == "link" and is_changed and not os.path.lexists(path_states.link_target(path, state)):
                 errors.append(f"{path} pointed to {state['target']}, which is gone; install it, then repeat the run")
-            if state["kind"] == "checkout" and not path_states.are_equal(path, before[path], state):
+            if state["kind"] == "checkout" and is_changed:
                 try:
                     Checkout(path).check_switch(state["revision"], state["branch"])
                 except ReleaseError as exc:

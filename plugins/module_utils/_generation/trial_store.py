@@ -10,6 +10,7 @@ import time
 import typing as t
 
 from .._node.changes import Change
+from .._release.layout import ORIGINAL
 from . import entries, history, path_states, service_digests
 from .entries import FileEntry
 from .history import History, Situation
@@ -221,7 +222,10 @@ class TrialStore(Store):
     ) -> GenerationResult:
         changed = {path: after[path] for path in path_states.changed_paths(before, after)}
         result = super()._result(before, after, generation, previous, summary)
-        return {**result, "service_files": service_digests.of_states(changed, self.storage.content)}
+        digests = service_digests.of_states(changed, self.storage.content)
+        if any(before[path].get("target") == ORIGINAL for path in changed):
+            digests[ORIGINAL] = ""
+        return {**result, "service_files": digests}
 
 
 def _folder_of_start_script(paths: t.Iterable[str]) -> str | None:

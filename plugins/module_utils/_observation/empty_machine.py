@@ -5,17 +5,14 @@
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
 import os
 import typing as t
 import urllib.parse
 
 from .._locks import scanner
-from .._node import command
 from .._release import installed, pythons
 from .._release.layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, UNFINISHED, ReleaseError
-from .._release.pythons import MachinePython
 from .._ringrift.layout import STATE_FOLDER
 from .._starts import venv_activation
 from . import host
@@ -33,14 +30,6 @@ _INTERPRETERS = (
     "/opt/torch/.venv/bin/python", "/usr/bin/python3.[1-9][0-9]", "/usr/local/bin/python3.[1-9][0-9]",
     "/opt/conda/envs/*/bin/python",
 )  # fmt: skip
-# This prints a `MachinePython` without its path. PyTorch is not imported, because that takes seconds.
-_PROGRAM = """
-import importlib.util, json, os, sys
-torch = getattr(importlib.util.find_spec("torch"), "origin", None)
-suffix = {"alpha": "a", "beta": "b", "candidate": "rc"}.get(sys.version_info[3])
-version = "%d.%d.%d" % sys.version_info[:3] + (suffix + str(sys.version_info[4]) if suffix else "")
-print(json.dumps({"version": version, "torch_folder": torch and os.path.dirname(os.path.dirname(torch))}))
-"""
 
 
 def is_unfinished(node: ObservedNode) -> bool:
@@ -66,7 +55,7 @@ def probe(node: ObservedNode) -> EmptyMachine:
     root = (node.path or "").removesuffix("/ai-service")
     return {
         "missing_programs": [name for name in PROGRAMS if not host.find_program(node, name)],
-        "pythons": list(filter(None, (_interpreter(node, path) for path in dict.fromkeys(paths)))),
+        "pythons": list(filter(None, (installed.describe_python(node.files, path) for path in dict.fromkeys(paths)))),
         "is_unfinished": is_unfinished(node),
         "unknown_files": unknown_files(node.files, root, node.path)[:3] if node.path else [],
     }
@@ -92,16 +81,6 @@ def folder_id(node: ObservedNode) -> str | None:
     volume = status.st_ctime_ns if is_shared else (node.files.text("/proc/sys/kernel/random/boot_id"), device)
     parts = (volume, status.st_ino, str(node.path).removeprefix(existing))
     return hashlib.sha256(repr(parts).encode()).hexdigest()[:16] if existing else None
-
-
-def _interpreter(node: ObservedNode, path: str) -> MachinePython | None:
-    if not node.files.is_executable(path):
-        return None
-    argv, actor = [node.files.real(path), "-I", "-c", _PROGRAM], installed.actor_for(node.files, path)
-    result = command.run(argv, installed.INTERPRETER_TIMEOUT, "/", installed.clean_environment(), actor)
-    with contextlib.suppress(ValueError):
-        return t.cast(MachinePython, {**installed.program_result(result), "path": path})
-    return None
 
 
 def origin(repository: Repository) -> Origin | None:

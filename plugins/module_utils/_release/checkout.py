@@ -26,6 +26,7 @@ from .repository import Repository, work_tree
 from .switch import BRANCH_PREFIX
 
 if t.TYPE_CHECKING:
+    from .._starts.shell_parser import ReadFile
     from .requirements import Requirements
 
 __all__ = ["Checkout", "work_tree"]
@@ -160,11 +161,13 @@ class Checkout(Repository):
         check_mode: bool,
         paths: installed.ImportPaths = installed.NO_IMPORT_PATHS,
         branch: str | None = None,
+        inspect: t.Callable[[ReadFile], None] | None = None,
     ) -> str:
         """Download a revision and check the packages that it adds or changes. Return a description of the planned move.
 
         The work tree does not change. In check mode, the repository does not change either. `branch` is the one that
-        the checkout will be on, if that is not the `reference`.
+        the checkout will be on, if that is not the `reference`. `inspect` replaces the check of the packages, and gets
+        the revision's files.
         """
         edited_files = self.differing_files().edited
         if edited_files:
@@ -186,7 +189,10 @@ class Checkout(Repository):
                     "them, or discard them with git fetch && git reset --keep @{upstream}, then repeat the run"
                 )
             steps = switch.plan(self, revision, f"{BRANCH_PREFIX}{branch}" if branch else reference, objects)
-            self.check_packages(revision, interpreter, requirements, paths, objects)
+            if inspect:
+                inspect(self._file_reader(revision, objects))
+            else:
+                self.check_packages(revision, interpreter, requirements, paths, objects)
             counts = self.git("rev-list", "--left-right", "--count", f"HEAD...{revision}", environment=objects).split()
             # A shallow clone may lack the commits in between.
             counts = [] if "0" not in counts and self._is_shallow() else counts
@@ -265,6 +271,10 @@ class Checkout(Repository):
         """Read the requirements files of a commit. `objects` is the environment that git needs to find it."""
         from .requirements import read_requirements
 
+        return read_requirements(names, self._file_reader(commit, objects), self.path)
+
+    def _file_reader(self, commit: str, objects: t.Mapping[str, str]) -> ReadFile:
+        """Return a function that reads a commit's files, relative to the orchestrator's folder."""
         subfolder = os.path.relpath(self.path, self.tree)
 
         def text(name: str, links_left: int = _MAX_LINKS) -> str | None:
@@ -279,7 +289,7 @@ class Checkout(Repository):
             target = os.path.join(os.path.dirname(name), content)
             return text(target, links_left - 1) if links_left and not os.path.isabs(target) else None
 
-        return read_requirements(names, text, self.path)
+        return text
 
     def check_switch(self, revision: str, branch: str | None) -> None:
         """Raise ReleaseError if `switch` would refuse. This changes nothing."""

@@ -8,9 +8,14 @@ from __future__ import annotations
 import typing as t
 
 from .._node.changes import Change, with_kinds
+from .._starts.shell_parser import ReadFile
+from . import environment_update
 from .checkout import Checkout
 from .installed import ImportPaths
 from .layout import MissingPackages, ReleaseError
+from .new_environment import Gpus, Recipe
+
+_UNKNOWN_GPUS: Gpus = {"hardware": [["", ""]], "are_needed": False, "are_busy": False}
 
 
 def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object]:
@@ -29,18 +34,32 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
 
 def _prepare(checkout: Checkout, parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object]:
     revision, branch, digits = parameters["revision"], parameters["branch"], parameters["id_length"]
-    done, lines = [], []
+    names, folder = parameters["requirements"], checkout.path
+    done, lines, result = [], [], {}
+    recipes: list[Recipe | None] = []
+
+    def plan_environment(read_file: ReadFile) -> None:
+        recipes.append(environment_update.recipe_for(folder, names, read_file, parameters.get("gpus") or _UNKNOWN_GPUS))
+
     if checkout.position()["revision"] != revision or checkout.differing_files().stale:
         paths = ImportPaths(parameters["import_folders"], parameters["user_base"])
-        requirements = parameters["interpreter"], parameters["requirements"]
-        moves = checkout.fetch(revision, parameters["reference"], *requirements, check_mode, paths, branch)
+        interpreter = parameters["interpreter"]
+        inspect = plan_environment if names and environment_update.is_managed(folder, interpreter) else None
+        moves = checkout.fetch(
+            revision, parameters["reference"], interpreter, names, check_mode, paths, branch, inspect
+        )
         done.append(Change(f"fetched the next revision: {moves}", "routine"))
         lines.append(f"{parameters['path']}: {moves}\n")
     elif branch:
         checkout.check_switch(revision, branch)
+    for recipe in filter(None, recipes):
+        result["environment"] = environment = environment_update.describe(folder, recipe)
+        if not environment["is_built"]:
+            notes = [] if check_mode else environment_update.build(checkout, recipe).notes()
+            done += [Change(f"built the environment {environment['target']}", "routine"), *notes]
     if digits and checkout.set_id_length(digits, check_mode):
         done.append(Change(f"set core.abbrev to {digits}, as on the leader", "routine"))
         lines.append(f"{parameters['path']}: core.abbrev = {digits}\n")
     if not done:
         return {"changed": False, "done": []}
-    return with_kinds({"changed": True, "done": done, "diff": {"prepared": "".join(lines)}})
+    return with_kinds({"changed": True, "done": done, "diff": {"prepared": "".join(lines)}, **result})

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 import os
@@ -18,6 +19,7 @@ from .._ringrift.layout import SCRIPT, USUAL_FOLDERS
 from .._starts import venv_activation
 from .._starts.shell_parser import join_path
 from .layout import EMBEDDED_MARKER, UV_PROGRAM
+from .pythons import MachinePython
 
 INTERPRETER_TIMEOUT = 15.0
 IMPORT_TIMEOUT = 30.0
@@ -102,6 +104,14 @@ except Exception:
 print(json.dumps(found))
 """
 )
+# This prints a `MachinePython` without its path. PyTorch is not imported, because that takes seconds.
+_PYTHON_PROGRAM = """
+import importlib.util, json, os, sys
+torch = getattr(importlib.util.find_spec("torch"), "origin", None)
+suffix = {"alpha": "a", "beta": "b", "candidate": "rc"}.get(sys.version_info[3])
+version = "%d.%d.%d" % sys.version_info[:3] + (suffix + str(sys.version_info[4]) if suffix else "")
+print(json.dumps({"version": version, "torch_folder": torch and os.path.dirname(os.path.dirname(torch))}))
+"""
 _PROGRAM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/bin")
 _VENV_FOLDERS = ("venv", ".venv", "../venv", "../.venv")
 _DISTRIBUTION = re.compile(r"^(pysyncobj|swim[-_]p2p)-([0-9][^-]*?)(?:-py[0-9.]+)?\.(?:dist|egg)-info$", re.IGNORECASE)
@@ -312,6 +322,17 @@ def interpreter(
             ):
                 if executable.startswith("/") and files.is_executable(executable):
                     return executable
+    return None
+
+
+def describe_python(files: Files, path: str) -> MachinePython | None:
+    """Return the version of an interpreter and where its PyTorch is, or None if it does not work."""
+    if not files.is_executable(path):
+        return None
+    argv = [files.real(path), "-I", "-c", _PYTHON_PROGRAM]
+    result = command.run(argv, INTERPRETER_TIMEOUT, "/", clean_environment(), actor_for(files, path))
+    with contextlib.suppress(ValueError):
+        return t.cast(MachinePython, {**program_result(result), "path": path})
     return None
 
 

@@ -12,6 +12,8 @@ UNFINISHED = ".ringrift-p2p-installing"
 # In the orchestrator's folder, the first is a link to one of the environments in the second. Releases before 4.0.0 have
 # built their environment in place of the link.
 ENVIRONMENT, STORE = "venv", ".managed-venvs"
+# Such an environment is kept here while the link leads to another one.
+ORIGINAL = f"{STORE}/original"
 # An environment's list of requirements marks it as ours. It is finished once the second file names its interpreter.
 REQUIREMENTS, BASE_PYTHON = "ringrift-p2p-requirements.txt", "ringrift-p2p-base.txt"
 # This file among an environment's packages leads to the machine's own PyTorch.

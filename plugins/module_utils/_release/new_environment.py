@@ -20,6 +20,7 @@ import typing as t
 
 from .._node import command
 from .._node.changes import Change
+from .._node.files import Files
 from .._starts.shell_parser import ReadFile
 from . import environment_programs, pip_settings, pythons, pytorch, uv
 from .layout import BASE_PYTHON, ENVIRONMENT, MACHINE_PYTORCH, REQUIREMENTS
@@ -95,6 +96,34 @@ def read_packages(names: t.Iterable[str], read_file: ReadFile, folder: str) -> P
     return packages
 
 
+def path_of(store: pathlib.Path, recipe: Recipe) -> pathlib.Path:
+    """Return where the environment of a recipe is built."""
+    base = pythons.choose(recipe.pythons, recipe.required_python, recipe.is_python_named)
+    inputs = json.dumps([recipe.packages, base or recipe.required_python], sort_keys=True)
+    return store / hashlib.sha256(inputs.encode()).hexdigest()[:12]
+
+
+def is_finished(path: pathlib.Path) -> bool:
+    """Return whether an environment has passed its test, and still has its interpreter."""
+    return (path / BASE_PYTHON).exists() and (path / "bin/python").exists()
+
+
+def has_packages(path: str, packages: Packages, uses_machines_pytorch: bool) -> bool:
+    """Return whether an environment, also one of an earlier release, was built from the same requirements."""
+    own = read_packages([REQUIREMENTS], lambda name: Files().text(f"{path}/{name}"), path)
+    constraints = (Files().text(f"{path}/{_CONSTRAINTS}") or "").splitlines()
+    desired = _without_pytorch(packages) if uses_machines_pytorch else packages
+    # Options only choose where the packages come from.
+    differences = {*own.requirements} ^ {*desired.requirements}
+    return all(re.match(r"--(?!editable)|-[if]", line) for line in differences) and {*desired.constraints} <= {
+        *constraints
+    }
+
+
+def _without_pytorch(packages: Packages) -> Packages:
+    return Packages(*([line for line in lines if not _TORCH.match(line)] for lines in packages))
+
+
 def build(store: pathlib.Path, recipe: Recipe) -> Environment:
     """Return the environment for a recipe, and build it unless the store has it. Raises InstallationError and OSError.
 
@@ -103,11 +132,9 @@ def build(store: pathlib.Path, recipe: Recipe) -> Environment:
     base = pythons.choose(recipe.pythons, recipe.required_python, recipe.is_python_named)
     if base is None and recipe.is_python_named:
         raise InstallationError("python", pythons.describe_mismatch(recipe.pythons, recipe.required_python))
-    python = base["path"] if base else pythons.preferred(recipe.required_python)
-    inputs = json.dumps([recipe.packages, python, recipe.gpus["are_needed"]])
-    path = store / hashlib.sha256(inputs.encode()).hexdigest()[:12]
+    path = path_of(store, recipe)
     with locked(store) as lock:
-        if (path / BASE_PYTHON).exists() and (path / "bin/python").exists():
+        if is_finished(path):
             return Environment(path)
         (store / ".gitignore").write_text("*\n", encoding="utf-8")
         # /tmp may be too small.
@@ -175,8 +202,7 @@ class _Builder(t.NamedTuple):
             entry.mkdir()
             _write_lines(entry / "METADATA", ["Metadata-Version: 2.1", f"Name: {name}", f"Version: {versions[name]}"])
         pins = [f"{name}=={versions.get(name, '0')}" for name in ("torch", "torchvision")]
-        others = ([line for line in lines if not _TORCH.match(line)] for lines in self.recipe.packages)
-        self._install(Packages(*others), pins)
+        self._install(_without_pytorch(self.recipe.packages), pins)
         for entry in entries:
             shutil.rmtree(entry)
         return self._test()

@@ -52,6 +52,7 @@ def variables(store: pathlib.Path, settings: PipSettings) -> dict[str, str]:
     values = {
         # Hard links need the cache on the environment's disk.
         "UV_CACHE_DIR": str(store / "cache"),
+        "UV_LINK_MODE": "hardlink",
         "UV_PYTHON_INSTALL_DIR": str(store / "python"),
         "UV_DEFAULT_INDEX": "".join(settings.indexes[:1]),
         "UV_INDEX": " ".join(settings.indexes[1:]),

@@ -12,6 +12,7 @@ import os
 import typing as t
 
 from .._generation.service_digests import NO_EFFECT
+from .._release.layout import ORIGINAL
 
 
 class KeeperState(t.TypedDict):
@@ -27,7 +28,12 @@ class KeeperState(t.TypedDict):
 
 
 def can_stay(keeper: KeeperState, planned: t.Mapping[str, str]) -> bool:
-    """Return whether the keeper was started with the settings that the service has once `planned` files are written."""
+    """Return whether the keeper was started with the settings that the service has once `planned` files are written.
+
+    These include `ORIGINAL` if that environment is set aside. The keeper's jobs would then see other packages.
+    """
+    if ORIGINAL in planned:
+        return False
     known = {*keeper["files_at_start"], *keeper["files_now"]}
     drop_in_folders = {f"{os.path.basename(path)}.d" for path in known}
     files = dict(keeper["files_now"])

@@ -71,6 +71,8 @@ class NodeOutcome:
     # The result of the node's turn, and the process that it has started. A later revert does not replace the result.
     restart: RestartResult = dataclasses.field(default_factory=RestartResult)
     process: StartedProcess | None = None
+    # The environment to which the link `venv` has to lead with the fetched commit, if that is another one.
+    environment: str = ""
     # The result of writing new files. If a node that is down could not get them, a rollback is previewed.
     files: ConfigResult = dataclasses.field(default_factory=ConfigResult)
     rollback_preview: ConfigResult = dataclasses.field(default_factory=ConfigResult)

@@ -14,6 +14,7 @@ from ...module_utils._cluster.view import NodeState
 from ...module_utils._generation.store import ChangedFile, OptionalResultKeys
 from ...module_utils._node.changes import KindOfChange
 from ...module_utils._observation.schema import Observation
+from ...module_utils._release.environment_update import NextEnvironment
 from ...module_utils._release.new_programs import FailureCause
 from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import RestartStep, ServiceResult
@@ -53,6 +54,12 @@ class InstallResult(TaskResult, total=False):
     folder: str
 
 
+class CheckoutResult(TaskResult, total=False):
+    """The result of `orchestrator_checkout`."""
+
+    environment: NextEnvironment
+
+
 class UpdatePreview(t.TypedDict):
     """What a node has found when it downloaded the commit of an update on trial."""
 
@@ -62,6 +69,10 @@ class UpdatePreview(t.TypedDict):
     # Why the node can't get the commit, and the command that installs the packages which it lacks. Both may be empty.
     error: str
     install: str
+    # The commit needs other packages than the environment that a run has built.
+    environment: t.NotRequired[NextEnvironment]
+    # If that is not built yet, these arguments of `orchestrator_checkout` build it.
+    build: t.NotRequired[dict[str, object]]
 
 
 class ObserveResult(TaskResult, total=False):

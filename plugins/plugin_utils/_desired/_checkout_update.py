@@ -107,4 +107,5 @@ def code_update(
         "version": str(text) if lacks_text else None,
         "id_length": len(text.short_id) if text else None,
         "is_repair": False,
+        "sets_environment_aside": bool(preview and "environment" in preview and preview["environment"]["sets_aside"]),
     }

@@ -8,6 +8,7 @@ import typing as t
 
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._release.new_checkout import Installation
+from ...module_utils._release.new_environment import Gpus
 
 
 # Instances are compared by identity, so that the file that is rendered from one can be cached for all nodes.
@@ -55,6 +56,8 @@ class CodeUpdate(t.TypedDict):
     version: str | None
     # The length of the ID in that text, if the leader demands its own text.
     id_length: int | None
+    # The update replaces the environment of an earlier release, which no job may outlive.
+    sets_environment_aside: t.NotRequired[bool]
     # Nobody has asked for an update. The checkout keeps its commit, and only gets the leader's text.
     is_repair: bool
 
@@ -171,6 +174,7 @@ class CheckoutArguments(t.TypedDict):
     requirements: list[str]
     import_folders: list[str]
     user_base: str | None
+    gpus: t.NotRequired[Gpus]
 
 
 class LockArguments(t.TypedDict, total=False):

@@ -416,6 +416,8 @@ class OptionalPart(t.TypedDict, total=False):
     requirements: list[str]
     # The empty machines that get RingRift after the repairs (`_second_pass`).
     installations: dict[str, PlannedInstallation]
+    # The arguments of `orchestrator_checkout` for each node that needs another environment before an update begins.
+    builds: dict[str, dict[str, object]]
     founding: Founding
     # No managed node has ever started.
     is_new_cluster: bool

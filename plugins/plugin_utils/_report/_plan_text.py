@@ -130,6 +130,12 @@ def commit_changes(run_plan: RunPlan, observations: Observations) -> list[str]:
     ]
 
 
+def builds(run_plan: RunPlan) -> list[str]:
+    """List the nodes that get another environment before the update's first restart."""
+    names = _text.compact_names(run_plan.get("builds", ()))
+    return [f"build    {names}: an environment with the new commit's packages"] if names else []
+
+
 def installations(run_plan: RunPlan) -> list[str]:
     """List the code that empty machines get, and what the controller does for a new cluster."""
     texts = []

@@ -227,6 +227,11 @@ class RunState:
         """Whether a long wait has ended because of a failure or another run."""
         return any(self.node(name).wait.get("is_stopped") for name in self.awaited)
 
+    @property
+    def may_have_second_pass(self) -> bool:
+        """Whether this is the first pass of a run that changes nodes, and that no other run has started."""
+        return not (self.only_diagnoses or self.is_check_mode or self.first_pass or self.continues)
+
     def installations(self) -> dict[str, InstallResult]:
         """Return the result of each installation that has preceded this pass."""
         return {name: node.installation for name, node in self.nodes.items() if "folder" in node.installation}

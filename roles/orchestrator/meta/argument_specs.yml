@@ -28,8 +28,8 @@ argument_specs:
       orchestrator_requirements_files:
         description:
           - Requirements files in pip's format, relative to the orchestrator's folder. An empty machine gets their
-            packages. An update skips a node that lacks what the new code adds to them, and prints the command that
-            installs it. An empty list turns both off.
+            packages, and so does an update in an environment that a run has built. With any other environment, it
+            prints the command that installs what the new code adds. An empty list turns all of that off.
         type: list
         elements: str
         default: [requirements.txt]

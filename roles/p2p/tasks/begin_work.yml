@@ -9,7 +9,7 @@
   when: __p2p_judged.lines is defined
 
 - name: Begin the work
-  when: __p2p_judged.act or __p2p_judged.installations is defined or __p2p_judged.founding is defined
+  when: __p2p_judged.act or __p2p_judged.installations is defined or __p2p_judged.founding is defined or __p2p_judged.builds is defined
   block:
     - name: Check whether runs are paused
       ansible.builtin.include_tasks: paused.yml

@@ -13,7 +13,15 @@ from ....module_utils._generation.store import WritableBy
 from ....module_utils._generation.untested import UntestedOptions
 from ....module_utils._service import operation
 from ....module_utils._service.busy import BusyPolicy
-from ..._base._task_results import AliveResult, BusyResult, ConfigResult, RestartResult, TaskResult, WatchdogsResult
+from ..._base._task_results import (
+    AliveResult,
+    BusyResult,
+    CheckoutResult,
+    ConfigResult,
+    RestartResult,
+    TaskResult,
+    WatchdogsResult,
+)
 from ..._desired._types import CheckoutArguments
 
 
@@ -103,7 +111,7 @@ maintenance = Module[MaintenanceArguments, TaskResult]("orchestrator_watch")
 node_config = Module[ConfigArguments, ConfigResult]("node_config")
 orchestrator_alive = Module[AliveArguments, AliveResult]("orchestrator_alive")
 orchestrator_busy = Module[BusyArguments, BusyResult]("orchestrator_busy")
-orchestrator_checkout = Module[CheckoutArguments, TaskResult]("orchestrator_checkout")
+orchestrator_checkout = Module[CheckoutArguments, CheckoutResult]("orchestrator_checkout")
 orchestrator_cordon = Module[CordonArguments, TaskResult]("orchestrator_cordon")
 orchestrator_service = Module[ServiceArguments, RestartResult]("orchestrator_service")
 orchestrator_watch = Module[operation.ServiceLocation, TaskResult]("orchestrator_watch")

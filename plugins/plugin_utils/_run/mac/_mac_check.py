@@ -24,6 +24,9 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
     Nobody watches the runs that a long wait for jobs starts. They only restart it if updated workers would be idle.
     """
     first_plan = state.plan if is_final else run_plan
+    if is_final and "builds" in first_plan and state.may_have_second_pass:
+        # It follows the nodes, in the second pass.
+        return False
     is_task = state.request.traits.changes_mac or _requests_leader(state)
     if state.request.traits.undoes_runs:
         is_task = bool(_commits.restored(first_plan))

@@ -3,12 +3,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan the building of a node's virtual environment. Pure."""
 
+import typing as t
+
 from ....module_utils._observation.schema import Observation
 from ....module_utils._release.new_environment import Gpus
 from ..._base._host import Host
+from ..._desired._types import CodeUpdate
 from ..._diagnosis.node import _gpus
 from ..._facts import _services
 from ..._hosts_file import _gpu_roles
+from ._survey import Survey
+
+
+def builds(survey: Survey, updates: t.Mapping[str, CodeUpdate]) -> dict[str, dict[str, object]]:
+    """Return the arguments that build the environment of each node whose update needs another one."""
+    found = {}
+    for name, update in updates.items():
+        preview = survey.inputs.observed[name].get("update_preview")
+        if preview and "build" in preview and update["due"] and preview["revision"] == update["revision"]:
+            found[name] = {**preview["build"], "gpus": gpus(survey.cluster["hosts"][name], survey.observations[name])}
+    return found
 
 
 def gpus(host: Host, observation: Observation) -> Gpus:

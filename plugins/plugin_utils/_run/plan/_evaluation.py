@@ -26,7 +26,7 @@ from ._desired_cluster import desired_cluster
 from ._desired_nodes import SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
 
-_UPDATE_KEYS = ("commits", "branch", "update")
+_UPDATE_KEYS = ("commits", "branch", "update", "builds")
 
 
 def evaluate(

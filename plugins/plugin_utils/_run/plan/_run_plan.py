@@ -20,7 +20,16 @@ from ..._records._run_types import HostsFilePart, JobsPart, OptionalPart, Requir
 from ..._records._types import SavedPlan
 from ..._topology import _raft, _wave_order
 from ..request import _inputs
-from . import _housekeeping, _job_risks, _leader_change, _leader_rollback, _model_fetch, _node_work, _work_limits
+from . import (
+    _environments,
+    _housekeeping,
+    _job_risks,
+    _leader_change,
+    _leader_rollback,
+    _model_fetch,
+    _node_work,
+    _work_limits,
+)
 from ._chosen_work import ChosenWork
 from ._desired_cluster import DesiredCluster
 from ._survey import Survey
@@ -43,6 +52,9 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         chosen.hosts_files,
         survey.is_leader_edited,
     )
+    for name, work in node_work.items():
+        if checkout := work.get("fetches"):
+            checkout["gpus"] = _environments.gpus(cluster["hosts"][name], nodes[name].observation)
     branch = _common_branch(survey, chosen)
     for target in filter(None, (work["back"] for work in node_work.values())):
         if survey.retained:
@@ -132,6 +144,8 @@ def _optional_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) 
     updates = _requested_updates(chosen)
     if updates:
         part["commits"] = {name: update["revision"] or "" for name, update in updates.items()}
+    if builds := _environments.builds(survey, {name: updates[name] for name in updates if name not in chosen.skipped}):
+        part["builds"] = builds
     if fetch := _model_fetch.plan(survey, chosen.diagnosis):
         part["model_fetch"] = fetch
     if survey.traits.protects:
@@ -351,6 +365,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     run_plan.pop("mac_handover", None)
     run_plan.pop("installations", None)
     run_plan.pop("founding", None)
+    run_plan.pop("builds", None)
     return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "model_fetch": None, "act": False}
 
 

@@ -36,7 +36,7 @@ class Begin(_task_context.RunAction):
     def _prepare(self, state: RunState, task_vars: Variables) -> ActionResult:
         task = _stated_request.task_of(self)
         settings = _task_context.validated_settings(self, task_vars, task)
-        if state.first_pass:
+        if state.first_pass and not _tasks.traits(task).updates:
             # The first pass has waited for the jobs already.
             settings["p2p_busy_wait"] = 0
         source = _task_context.hosts_file_path(self, task_vars)

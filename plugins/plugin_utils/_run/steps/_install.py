@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Install RingRift on an empty machine."""
+"""Install RingRift on an empty machine, or the packages of an update beside the current ones."""
 
 from ansible.plugins.action import ActionBase
 
@@ -22,3 +22,13 @@ class Install(ActionBase):
         arguments = {"installation": installation, "credential": _installation.split_credential(url)[1]}
         result = module_caller(self, variables)("orchestrator_install", arguments, False)
         return {**result, "folder": installation["folder"]}
+
+
+class BuildEnvironment(ActionBase):
+    """Builds the environment for an update's commit. The second pass skips a node on which that has failed."""
+
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
+        super().run(tmp, task_vars)
+        variables = task_vars or {}
+        arguments = RunState.load(variables).plan["builds"][variables["inventory_hostname"]]
+        return {**module_caller(self, variables)("orchestrator_checkout", arguments, False)}

@@ -11,6 +11,7 @@ import typing as t
 
 from ....module_utils._generation.entries import FileEntry
 from ....module_utils._generation.path_states import HOSTS_FILE_SUFFIX
+from ....module_utils._release.layout import ENVIRONMENT
 from ..._base._task_results import TaskResult
 from ..._records._run_types import NodeWork
 from ..calls import _modules
@@ -34,7 +35,8 @@ class NodeReadiness(NodeHousekeeping):
             if self.work["overlay"]:
                 self.start_tailscale(self.work["overlay"])
             if self.gets_files and self.work["fetches"]:
-                self.run_step("fetched", _modules.orchestrator_checkout(self.work["fetches"]))
+                result = self.run_step("fetched", _modules.orchestrator_checkout(self.work["fetches"]))
+                self.outcome.environment = result["environment"]["target"] if "environment" in result else ""
         except StepFailed as error:
             self.record_failure(error.result, "repaired")
 
@@ -78,7 +80,7 @@ class GenerationWrite(NodeSteps):
         work = self.work
         arguments: _modules.ConfigArguments = {
             "generation": work["generation"],
-            "files": [self._dated(entry) for entry in self.files],
+            "files": [*map(self._dated, self.files), *self._environment_link()],
             "remove": work["remove"],
             "writable_by": work["writable_by"],
             "keep": work["keep"],
@@ -96,6 +98,11 @@ class GenerationWrite(NodeSteps):
             if error.result is self.outcome.files and not error.result.get("unreachable") and not work["ran"]:
                 # A rollback may help a node that is down and can't get new files.
                 self.outcome.rollback_preview = self.call(_modules.node_config({"state": "rolled_back"}), preview=True)
+
+    def _environment_link(self) -> list[FileEntry]:
+        """Return the entry that switches the environment together with the checkout."""
+        checkout, target = self.work["fetches"], self.outcome.environment
+        return [{"path": f"{checkout['path']}/{ENVIRONMENT}", "link": target}] if checkout and target else []
 
     def _dated(self, entry: FileEntry) -> FileEntry:
         """Give the hosts file the date of its content. A staged file may be written long after the next edit."""

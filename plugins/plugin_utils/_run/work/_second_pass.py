@@ -4,7 +4,8 @@
 """Decide whether installations follow a run's repairs, and report on the pass that then starts the new nodes. Pure.
 
 An installation can take an hour, so it comes last and holds no lease. The second pass is an ordinary run: it checks all
-nodes again, and finds a stopped orchestrator on the new ones.
+nodes again, and finds a stopped orchestrator on the new ones. An update builds its environments in the same place, and
+its second pass finds them finished.
 """
 
 import typing as t
@@ -21,8 +22,11 @@ from ..plan import _waves
 
 def is_due(state: RunState) -> bool:
     """Return whether the run goes on after its report. A second pass would repeat a change that has stopped it."""
-    if state.only_diagnoses or state.is_check_mode or state.first_pass or state.continues:
+    if not state.may_have_second_pass:
         return False
+    if "builds" in state.plan:
+        # The new commit may be what a failed repair needs.
+        return not state.stopped
     has_stopped = state.stopped or (state.last_wave and _waves.stop_reason(state))
     return ("installations" in state.plan or "founding" in state.plan) and not has_stopped
 
@@ -56,7 +60,8 @@ def with_first_pass(report: Report, first: Report, state: RunState) -> Report:
     for finding in report["after"]["findings"]:
         if finding["node"] in failed and not run.get("required_step"):
             run["required_step"] = step_before_repeat(f"{finding['node']}: {finding['remedy'].rstrip('.')}")
-    if first["run"].get("lasting") or first["run"].get("hosts_file"):
+    # The undo of an update keeps its repairs.
+    if (first["run"].get("lasting") or first["run"].get("hosts_file")) and not state.request.traits.updates:
         run["first_run"] = first["run"]["id"]
     whole: Report = {**report, "run": run, "before": first["before"], "verified": True}
     whole["stopped"], whole["problems"] = [*failures, *report["stopped"]], [*failures, *report["problems"]]

@@ -66,7 +66,7 @@ empty_machine.probe(observed_node.ObservedNode({{"node_id": "new"}}, observed_no
 
 
 def test_a_release_candidate_is_reported_as_one():
-    program = f"import sys; sys.version_info = (3, 11, 0, 'candidate', 1){empty_machine._PROGRAM}"
+    program = f"import sys; sys.version_info = (3, 11, 0, 'candidate', 1){empty_machine.installed._PYTHON_PROGRAM}"
     assert '"3.11.0rc1"' in subprocess.check_output([sys.executable, "-c", program], text=True)
 
 

@@ -10,9 +10,18 @@ from types import SimpleNamespace
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _checkout_update
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _restart_effects
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
 from ansible_collections.ringrift.p2p.tests.support import healthy
-from ansible_collections.ringrift.p2p.tests.support.checkout_updates import NEW, OLD, TEXT, checkouts, given, offered
+from ansible_collections.ringrift.p2p.tests.support.checkout_updates import (
+    NEW,
+    NEWER,
+    OLD,
+    TEXT,
+    checkouts,
+    given,
+    offered,
+)
 
 COORDINATOR = "vultr-1"
 
@@ -136,3 +145,38 @@ def test_an_update_is_not_fulfilled_on_a_node_with_files_of_another_commit(obser
     observation["orchestrator"].update(stale_files=stale_files)
     check = SimpleNamespace(plan={"commits": {"lambda-3": OLD}}, needs_work=set())
     assert _fulfilment._LastCheck.runs_commit(check, "lambda-3", observation) == (not stale_files)
+
+
+def preview(error="", sets_aside=False, **other):
+    environment = {"target": ".managed-venvs/0123456789ab", "is_built": not other, "sets_aside": sets_aside}
+    return {
+        "revision": NEWER,
+        "has_access_policy": None,
+        "error": error,
+        "install": "",
+        "environment": environment,
+        **other,
+    }
+
+
+def test_only_nodes_that_get_the_commit_and_lack_its_environment_build_one(observed):
+    unbuilt, built, failed = list(observed)[-3:]
+    observed[unbuilt]["update_preview"] = preview(build={"path": "/ai-service"})
+    observed[built]["update_preview"] = preview()
+    observed[failed]["update_preview"] = preview("the disk is full", build={})
+    judgement = judge(observed, offered(observed), task="update")
+    assert judgement["builds"] == {
+        unbuilt: {"path": "/ai-service", "gpus": judgement["nodes"][unbuilt]["fetches"]["gpus"]}
+    }
+    assert list(judgement["refused"]) == [failed]
+
+
+@pytest.mark.parametrize("sets_aside", [False, True])
+def test_the_keeper_holds_no_job_whose_environment_is_set_aside(observed, sets_aside, monkeypatch):
+    worker, seen = list(observed)[-1], []
+    observed[worker]["update_preview"] = preview(sets_aside=sets_aside)
+    observed[worker]["observation"]["service"]["keeps_jobs"] = True
+    observed[worker]["observation"]["jobs"]["training"] = 1
+    monkeypatch.setattr(_restart_effects, "keeper_holds_jobs", lambda node, files: seen.append(files is None))
+    judge(observed, offered(observed), task="update")
+    assert any(seen) == sets_aside
