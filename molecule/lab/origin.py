@@ -54,6 +54,7 @@ def create(seeds: list[str]) -> None:
     seed_list.write_text(with_seeds(seed_list.read_text(encoding="utf-8"), seeds), encoding="utf-8")
     (CHECKOUT / ".gitignore").write_text("".join(f"{name}\n" for name in IGNORED), encoding="utf-8")
     git("init", "--quiet", "--template=", "--initial-branch=main")
+    git("config", "uploadpack.allowFilter", "true")
     git("add", "--all")
     git("commit", "--quiet", "--message=Add the stand-in")
     git("remote", "add", "origin", URL)

@@ -326,12 +326,14 @@ class _Check:
         lines = [f"follows  the plan {saved_plan['id']}"] if saved_plan and not run_plan.get("refusals") else []
         if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations", "founding", "builds"))):
             return run_plan, lines
-        # The Macs and the installations have lines of their own.
-        plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}, "installations": {}}, self.observed)
+        # The Macs have lines of their own.
+        plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}}, self.observed)
         is_brief = not (self.action._task.check_mode or self.state.only_diagnoses)
-        summary = _plan_text.lines(plan, is_brief, shares_file=bool(run_plan.get("hosts_paths")))
+        summary = _plan_text.lines(
+            plan, is_brief, bool(run_plan.get("hosts_paths")), len(run_plan.get("installations", ()))
+        )
         lines += [
-            *(summary if run_plan["act"] or run_plan["refused"] or run_plan.get("model_fetch") else ()),
+            *(summary if any(map(run_plan.get, ("act", "refused", "model_fetch", "installations"))) else ()),
             *_plan_text.costs(run_plan, self.setup["settings"]["p2p_busy"]),
             *(
                 f"remains  {problem}. This run cannot fix that and will not wait for it."

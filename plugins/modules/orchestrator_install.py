@@ -33,6 +33,11 @@ options:
   credential:
     description: The C(user:password) or the token for the repository. It is stored in a file that only the user reads.
     type: str
+  only_clones:
+    description: Stop after the clone, so that the run can show its progress. The next call continues.
+    type: bool
+    default: false
+    version_added: 4.0.0
 """
 
 EXAMPLES = r"""
@@ -61,13 +66,17 @@ done_kinds:
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout
 
-ARGUMENTS = {"installation": {"type": "dict", "required": True}, "credential": {"type": "str", "no_log": True}}
+ARGUMENTS = {
+    "installation": {"type": "dict", "required": True},
+    "credential": {"type": "str", "no_log": True},
+    "only_clones": {"type": "bool", "default": False},
+}
 
 
 def main() -> None:
     """Run the module."""
     module = AnsibleModule(argument_spec=ARGUMENTS)
-    result = new_checkout.run(module.params["installation"], module.params["credential"])
+    result = new_checkout.run(**module.params)
     (module.fail_json if result.get("failed") else module.exit_json)(**result)
 
 

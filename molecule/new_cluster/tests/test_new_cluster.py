@@ -100,6 +100,8 @@ def test_an_interrupted_installation_starts_nothing():
 
 
 def test_the_same_command_makes_the_cluster():
+    with open(os.path.join(inventory.FOLDER, "group_vars", "p2p.yml"), "a", encoding="utf-8") as settings:
+        settings.write("orchestrator_autostart: true\n")
     run = typed.run(SETUP)
     print(run.said)
     assert run.status == 0, run.said
@@ -123,12 +125,7 @@ def test_a_second_run_changes_nothing():
     assert {name: on(name, "ss -Hltnp sport 8770") for name in NODES} == processes
 
 
-def test_after_next_the_model_of_a_queued_training_reaches_the_leader():
-    assert "orchestrator_autostart" in typed.run("ansible-playbook playbooks/diagnose.yml").report["next"]["why"]
-    with open(os.path.join(inventory.FOLDER, "group_vars", "p2p.yml"), "a", encoding="utf-8") as settings:
-        settings.write("orchestrator_autostart: true\n")
-    run = typed.run("ansible-playbook playbooks/stabilize.yml")
-    assert run.status == 0, run.said
+def test_the_model_of_a_queued_training_reaches_the_leader():
     assert "training" in json.loads(on(SLOW, "curl -s http://127.0.0.1:8770/status"))["self"]["capabilities"]
     item = {
         "work_type": "training",
@@ -137,3 +134,21 @@ def test_after_next_the_model_of_a_queued_training_reaches_the_leader():
     header = "Authorization: Bearer $(cat /etc/ringrift/cluster_auth_token)"
     assert "added" in on(LEADER, f"curl -s -H \"{header}\" -d '{json.dumps(item)}' http://127.0.0.1:8770/work/add")
     wait_for(LEADER, f"find {os.path.dirname(FOLDERS[LEADER])} -name 'candidate_hex8_2p*.pth'")
+
+
+def test_an_update_changes_the_environment_with_the_code_and_its_undo_restores_both():
+    def environments():
+        return {name: on(name, f"readlink {FOLDERS[name]}/venv") for name in NODES}
+
+    before, requirements = environments(), origin.CHECKOUT / "ai-service" / "requirements.txt"
+    requirements.write_text(requirements.read_text().replace("packaging>=20", "packaging>=21"))
+    subprocess.run([sys.executable, os.environ["LAB"], "publish"], check=True)
+    run = typed.run("ansible-playbook playbooks/update.yml")
+    assert run.status == 0, run.said
+    assert "updated the code on" in run.said
+    for name, environment in environments().items():
+        assert environment != before[name]
+        assert environment in on(name, "ls -l /proc/$(ss -Hltnp sport 8770 | grep -oPm1 'pid=\\K[0-9]+')/fd")
+    run = typed.run("ansible-playbook playbooks/rollback.yml")
+    assert run.status == 0, run.said
+    assert environments() == before

@@ -188,6 +188,9 @@ class Checkout(Repository):
                     f"{self.tree} has {unpushed} commits that its remote doesn't have, or lost in a force-push. Push "
                     "them, or discard them with git fetch && git reset --keep @{upstream}, then repeat the run"
                 )
+            if not check_mode:
+                # A partial clone downloads the changed files for this. The restart then needs no network.
+                self.git("diff", "--shortstat", "--no-renames", "HEAD", revision, "--", timeout=FETCH_TIMEOUT)
             steps = switch.plan(self, revision, f"{BRANCH_PREFIX}{branch}" if branch else reference, objects)
             if inspect:
                 inspect(self._file_reader(revision, objects))

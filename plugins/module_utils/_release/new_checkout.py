@@ -48,7 +48,7 @@ class Installation(t.TypedDict):
     gpus: new_environment.Gpus
 
 
-def run(installation: Installation, credential: str | None) -> dict[str, object]:
+def run(installation: Installation, credential: str | None, only_clones: bool = False) -> dict[str, object]:
     """Return the result of the module `orchestrator_install`. `credential` is the `user:password` of the URL."""
     root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
     try:
@@ -58,7 +58,11 @@ def run(installation: Installation, credential: str | None) -> dict[str, object]
             raise InstallationError("folder", describe_unknown_files(str(root), unknown))
         with locked(root / UNFINISHED) as lock:
             # The run that had the lock may have finished the installation.
-            notes = [] if _is_finished(root, folder) else _install(installation, credential, lock)
+            is_due = not _is_finished(root, folder)
+            if is_due and only_clones:
+                _get_code(installation, credential, lock)
+                return {"changed": True}
+            notes = _install(installation, credential, lock) if is_due else []
         sentence = describe(Repository(str(root)).git("rev-parse", "HEAD"), str(root))
     except (ReleaseError, OSError, UnicodeError) as exc:
         default: FailureCause = "folder" if isinstance(exc, PermissionError) else "other"
@@ -141,7 +145,8 @@ def _get_code(installation: Installation, credential: str | None, lock: int) -> 
     def download(source: str) -> None:
         if tree == clone:
             clone.mkdir(exist_ok=True)
-            git("access", "clone", "--quiet", "--no-checkout", "--", source, ".")
+            # Git downloads the files of another commit when it needs them.
+            git("access", "clone", "--quiet", "--no-checkout", "--filter=blob:none", "--", source, ".")
         else:
             git("other", "remote", "set-url", "--", "origin", source)
             git("access", "fetch", "--quiet", "--tags", "origin")

@@ -12,6 +12,7 @@ import typing as t
 
 from ...module_utils._observation.schema import Observation
 from ...module_utils._ringrift.launch import SETTINGS_VARIABLE
+from .._facts import _facts
 from ._types import Generation, NodeSettings
 
 # The options that affect the running process.
@@ -42,5 +43,7 @@ def untested_changes(settings: NodeSettings, generation: Generation, observation
     known = last["environment"].get(SETTINGS_VARIABLE)
     # Without a digest, the process has its original startup configuration or that of an earlier release.
     differs = known != digest(settings) if known else not _OPTIONS.isdisjoint(settings["unmet"])
+    # A node's first start has no earlier settings to which a failure could be compared.
+    differs = differs and not _facts.is_fresh(observation)
     changes: list[Change] = ["code"] if has_new_code and software["present"] else []
     return [*changes, "settings"] if differs and last["generation"] != generation["generation"] else changes

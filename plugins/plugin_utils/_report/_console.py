@@ -126,6 +126,8 @@ class Progress:
         # What each node of this task waits for and when it has last reported that, and how long each wave has waited.
         self._job_waits: dict[str, tuple[str, float]] = {}
         self._waited_for_jobs: dict[int, float] = {}
+        # What each node has last reported, in a stage in which they work side by side.
+        self._activities: dict[str, str] = {}
 
     def begin(self, task: str, now: float, *, restarting: bool = False) -> None:
         """Record that a task has begun."""
@@ -143,6 +145,8 @@ class Progress:
         node, _bracket, self.status = _text.one_line(text).lstrip("[").partition("] ")
         if self._restarting:
             self._job_waits[node] = (self.status, now)
+        elif self.stage.side_by_side:
+            self._activities[node], self.status = self.status, ""
 
     def finish(self, node: str, *, changed: bool = False, failed: bool = False, ours: bool = True) -> None:
         """Record that the task has finished on a node.
@@ -150,6 +154,7 @@ class Progress:
         `ours` is set if the task was a module of the collection that worked on this node.
         """
         self.running.pop(node, None)
+        self._activities.pop(node, None)
         if not ours:
             return
         (self.failed if failed else self.responded).add(node)
@@ -209,6 +214,10 @@ class Progress:
             label += f", {len(self._turns)}{self._total_suffix} done{self._remaining(now)}"
         if self.status:
             return f"{label}: {self.status}"
+        if self._activities:
+            groups = group_by_text(sorted(self._activities.items()))
+            activities = "; ".join(f"{text} on {_text.compact_names(names)}" for names, text in groups)
+            return f"{label} for {_text.format_duration(now - self.since)}: {activities}"
         activity = f"{label}: {self.task[:1].lower()}{self.task[1:]}" if self.task else label
         started = len(self._started)
         node_count = f", {started - len(self.running)} of {started} nodes" if started > 1 else ""

@@ -24,6 +24,8 @@ from . import _console, _preconditions
 NEW_PLAN_ADVICE = "make a new one with `ansible-playbook ringrift.p2p.plan`, or with `--check` in place of p2p_plan"
 # How long a restart takes a node out of the cluster, measured with RingRift's orchestrator.
 DEFAULT_RESTART_SECONDS = 30.0
+# Rough times of an installation, and of the download of a PyTorch with CUDA. All machines work side by side.
+INSTALLATION_SECONDS, PYTORCH_SECONDS = 60.0, 120.0
 RestartTimes = t.Mapping[str, t.Sequence[float]]
 CLEAR_FLAG = "clear the forced-leader flag"
 HOUSEKEEPING_STEPS = {
@@ -254,15 +256,36 @@ def _restart_time(name: str, settings: Settings, measured: RestartTimes) -> floa
     )
 
 
+def _verification_seconds(settings: Settings) -> float:
+    return 2 * _guard_seconds(settings) + float(settings["p2p_stable_for"])
+
+
+def _installation_seconds(run_plan: RunPlan, settings: Settings) -> float:
+    """Estimate the installations and the second pass, which checks the nodes, starts them and verifies that."""
+    installations = run_plan.get("installations", {}).values()
+    if not (installations or "founding" in run_plan):
+        return 0.0
+    downloads_pytorch = any(
+        item["gpus"]["are_needed"] and not any(python["torch_folder"] for python in item["pythons"])
+        for item in installations
+    )
+    seconds = (INSTALLATION_SECONDS if installations else 0.0) + (PYTORCH_SECONDS if downloads_pytorch else 0.0)
+    # The leader of a new cluster starts before the other nodes.
+    starts = 2 if "founding" in run_plan else 1
+    return seconds + _guard_seconds(settings) + starts * DEFAULT_RESTART_SECONDS + _verification_seconds(settings)
+
+
 def _estimate_time(
     waves: t.Sequence[PlannedWave], run_plan: RunPlan, settings: Settings, measured: RestartTimes
 ) -> PlannedTime:
-    verification = 2 * _guard_seconds(settings) + float(settings["p2p_stable_for"]) if run_plan["act"] else 0.0
+    verification = _verification_seconds(settings) if run_plan["act"] else 0.0
     # A run waits only once, for all nodes together.
     job_wait = run_plan["job_wait"] if run_plan["later"] else 0.0
     soak = len(canaries(run_plan)) * settings["p2p_soak"]
     return {
-        "seconds": round(sum(wave["seconds"] for wave in waves) + soak + verification, 1),
+        "seconds": round(
+            sum(wave["seconds"] for wave in waves) + soak + verification + _installation_seconds(run_plan, settings), 1
+        ),
         "basis": "measured" if any(measured.values()) else "settings",
         "restarts": sum(len(times) for times in measured.values()),
         "jobs": job_wait,

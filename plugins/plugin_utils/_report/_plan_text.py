@@ -133,7 +133,9 @@ def commit_changes(run_plan: RunPlan, observations: Observations) -> list[str]:
 def builds(run_plan: RunPlan) -> list[str]:
     """List the nodes that get another environment before the update's first restart."""
     names = _text.compact_names(run_plan.get("builds", ()))
-    return [f"build    {names}: an environment with the new commit's packages"] if names else []
+    return (
+        [f"build    {names}: an environment with the new commit's packages, before the update begins"] if names else []
+    )
 
 
 def installations(run_plan: RunPlan) -> list[str]:
@@ -208,12 +210,13 @@ def costs(run_plan: RunPlan, policy: BusyPolicy) -> list[str]:
     return texts
 
 
-def _brief_lines(plan: SavedPlan) -> list[str]:
+def _brief_lines(plan: SavedPlan, installations: int) -> list[str]:
     """Return what a run that is under way starts and restarts, and what that puts at risk."""
     restarted: dict[str, int] = {}
     for wave in plan["waves"]:
         restarted[wave["act"]] = restarted.get(wave["act"], 0) + len(wave_actions(plan, wave).get(wave["act"], ()))
-    steps = [f"{action} {_text.pluralize(count, 'node')}" for action, count in restarted.items() if count]
+    counts = {**restarted, "install": installations}
+    steps = [f"{action} {_text.pluralize(count, 'node')}" for action, count in counts.items() if count]
     work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
     if not plan["nodes"]:
         work = "edit the hosts file"
@@ -230,7 +233,7 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
     return summary + _job_lines(plan)
 
 
-def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False) -> list[str]:
+def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False, installations: int = 0) -> list[str]:
     """Summarize the plan. A preview lists each wave and each edit of the hosts file, and the run itself is brief."""
     skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
     copies = describe_models(plan)
@@ -239,7 +242,7 @@ def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False) ->
         return [f"plan     {', and '.join(filter(None, work)) or 'nothing to do'}", *skipped]
     models = [f"models   {copies}"] if copies else []
     if is_brief:
-        return _brief_lines(plan) + models + _console.shortened(skipped, "skipped nodes")
+        return _brief_lines(plan, installations) + models + _console.shortened(skipped, "skipped nodes")
     restarting = _restarting_waves(plan)
     restarts = sum(map(len, restarting))
     counts = f"{_text.pluralize(len(plan['nodes']), 'node')} to change"

@@ -16,7 +16,6 @@ from ..._records._run_types import MacPlan
 from .._state import RunState
 from ..mac import _mac_restart, _new_leader
 from ..request import _controller, _task_context
-from ._restart_mac import HANDOVER_STABLE_SECONDS
 
 
 class CreateToken(_task_context.RunAction):
@@ -66,7 +65,8 @@ class StartLeader(_task_context.RunAction):
                 "run_id": state.setup["run"]["id"],
                 "lock": f"{os.path.expanduser(settings['p2p_lease_path'])}.mac",
                 "timeout": settings["p2p_timeout"],
-                "stable_for": min(settings["p2p_stable_for"], HANDOVER_STABLE_SECONDS),
+                # Its auto-deployer is already at work, and the second pass shows whether it stays up.
+                "stable_for": 0.0,
             }
         )
         error = result["obstacle"]["detail"] if "obstacle" in result else result.get("msg")

@@ -7,8 +7,10 @@ from ansible.plugins.action import ActionBase
 
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
-from ..calls._node_action import module_caller
+from ..calls._node_action import display, module_caller
 from ..plan import _installation
+
+BUILDING = "building the environment"
 
 
 class Install(ActionBase):
@@ -20,7 +22,12 @@ class Install(ActionBase):
         installation = RunState.load(variables).plan["installations"][variables["inventory_hostname"]]
         url = str(self._templar.template(variables.get("orchestrator_repository")) or "")
         arguments = {"installation": installation, "credential": _installation.split_credential(url)[1]}
-        result = module_caller(self, variables)("orchestrator_install", arguments, False)
+        call, name = module_caller(self, variables), variables["inventory_hostname"]
+        for only_clones, stage in ((True, "cloning"), (False, BUILDING)):
+            display.display(f"  [{name}] {stage}")
+            result = call("orchestrator_install", {**arguments, "only_clones": only_clones}, False)
+            if result.get("failed") or result.get("unreachable"):
+                break
         return {**result, "folder": installation["folder"]}
 
 
@@ -30,5 +37,7 @@ class BuildEnvironment(ActionBase):
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         super().run(tmp, task_vars)
         variables = task_vars or {}
-        arguments = RunState.load(variables).plan["builds"][variables["inventory_hostname"]]
+        name = variables["inventory_hostname"]
+        arguments = RunState.load(variables).plan["builds"][name]
+        display.display(f"  [{name}] {BUILDING}")
         return {**module_caller(self, variables)("orchestrator_checkout", arguments, False)}

@@ -16,7 +16,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request, new_checkout
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import (
     BASE_PYTHON,
     ORIGINAL,
@@ -111,6 +112,28 @@ def test_code_and_packages_change_together_and_a_job_keeps_its_own(node):
     assert (git(node.root, "rev-parse", "HEAD"), node.numpy()) == (node.installation["revision"], "2.2.6")
     node.store.forward()
     assert node.numpy() == "2.3.0"
+
+
+def test_a_clone_without_old_contents_moves_without_its_remote_once_it_has_fetched(tmp_path, monkeypatch):
+    machine = Machine(tmp_path, monkeypatch)
+    git(machine.origin, "config", "uploadpack.allowFilter", "true")
+    commits = [machine.commit({"changing.py": text}) for text in ("old", "installed", "new")]
+    assert new_checkout.run(
+        {**machine.installation, "repository": machine.origin.as_uri(), "revision": commits[1]}, None, True
+    )["changed"]
+    assert not (machine.service / STORE).exists()
+    old_content = git(machine.origin, "rev-parse", f"{commits[0]}:ai-service/changing.py")
+    assert f"?{old_content}" in git(machine.root, "rev-list", "--objects", "--all", "--missing=print")
+    checkout = Checkout(str(machine.service))
+    for commit, text in ((commits[2], "new"), (commits[0], "old")):
+        checkout.fetch(commit, None, sys.executable, [], False)
+        machine.origin.rename(tmp_path / "away")
+        for target, expected in ((commit, text), (commits[1], "installed")):
+            checkout.switch(target, "main")
+            assert (machine.service / "changing.py").read_text() == expected
+        (tmp_path / "away").rename(machine.origin)
+    git(machine.root, "pull", "--quiet", "origin", "main")
+    assert (machine.service / "changing.py").read_text() == "new"
 
 
 def test_a_staged_update_changes_nothing_until_its_restart(node):

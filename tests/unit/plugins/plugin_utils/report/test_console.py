@@ -381,3 +381,11 @@ def test_every_play_of_our_playbooks_is_a_stage():
     playbooks = pathlib.Path(_console.__file__).parents[3] / "playbooks"
     plays = [play for path in playbooks.glob("*.yml") for play in yaml.safe_load(path.read_text()) if "hosts" in play]
     assert plays and {play["name"] for play in plays} <= _console.STAGES.keys()
+
+
+def test_the_progress_of_an_installation_shows_the_stage_of_each_machine():
+    progress = _console.Progress(_console.STAGES["Install RingRift"], 0.0)
+    for text in ("[gpu-1] cloning", "[gpu-2] cloning", "[cpu] cloning", "[done] cloning", "[cpu] building"):
+        progress.set_status(text)
+    progress.finish("done")
+    assert progress.line(12.0) == "installing for 12 s: building on cpu; cloning on gpu-{1,2}"

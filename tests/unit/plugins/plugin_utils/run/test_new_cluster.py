@@ -8,7 +8,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process 
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import Request
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _features
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _result
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_file, _report, _result
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._controller import Code, Controller, LocalLeader
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.steps import _write_report
@@ -86,6 +86,22 @@ def test_a_new_entry_gets_what_ringrift_needs_to_train_there_and_to_fetch_the_mo
     text = hosts().replace("gpu: RTX 4090", "\n    ".join(["gpu: RTX 4090", *lines]))
     rented[GPU]["observation"]["orchestrator"]["path"] = None
     assert set_up(rented, text)["edits"].get(GPU, {}) == edits
+
+
+def test_the_first_start_switches_work_on_without_a_soak(rented):
+    given = lambda *_node: ({"orchestrator_autostart": True}, [])  # noqa: E731
+    plan = set_up(install(rented, *NODES), controller=WITH_TOKEN, installed={}, given=given)
+    assert sorted(plan["configure"]) == sorted(NODES)
+    for work in plan["nodes"].values():
+        assert "RINGRIFT_TRAINING_AUTOSTART=true" in str(work["files"]).replace('"', "")
+        assert not work["changes"]
+
+
+@pytest.mark.parametrize(("torch_folder", "seconds"), [("/opt/conda/lib", 175), (None, 295)])
+def test_the_estimate_includes_the_installation(rented, torch_folder, seconds):
+    rented[GPU]["observation"]["orchestrator"]["empty_machine"]["pythons"] = [{**PYTHON, "torch_folder": torch_folder}]
+    settings = {**healthy.SETTINGS, "p2p_window": 180, "p2p_stable_for": 10}
+    assert _plan_file._estimate_time([], {**set_up(rented), "act": False}, settings, {})["seconds"] == seconds
 
 
 def test_the_first_advice_is_the_set_up(rented):
