@@ -39,7 +39,7 @@ options:
     description: The position of the part to read, in bytes.
     type: int
   size:
-    description: The size of the model in bytes.
+    description: The size of the model in bytes, or that of the part to read.
     type: int
   sha256:
     description: The digest that the copy must have.
@@ -60,7 +60,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 source:
-  description: The model's C(size), C(modified) and C(sha256).
+  description: The model's C(size), C(modified) and C(sha256). Without O(modified), it is null for a missing file.
   returned: for the step V(inspect)
   type: dict
 content:

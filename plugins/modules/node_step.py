@@ -34,7 +34,7 @@ options:
       - V(install) installs RingRift on an empty machine, with M(ringrift.p2p.orchestrator_install).
       - V(build) builds the environment for an update, with M(ringrift.p2p.orchestrator_checkout).
       - V(await_jobs) checks the node's jobs once, and starts a run on the node if they have finished.
-      - V(save_networks) copies the best network and the metrics of each of its training loops to the controller.
+      - V(save_networks) copies the files with which each of its training loops continues to the controller.
       - V(download_models) copies the node's missing models to the controller, and V(upload_models) on to the leader.
     type: str
     choices:

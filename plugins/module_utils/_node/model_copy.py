@@ -41,8 +41,15 @@ class Target(Source):
     path: str
 
 
-def inspect(path: str, modified: float) -> Source:
-    """Return the size and the digest of a model. Raises OSError if it has another date, or a training writes it."""
+def inspect(path: str, modified: float | None) -> Source | None:
+    """Return the size and the digest of a model. Raises OSError if it has another date, or a training writes it.
+
+    Without a date, any file counts, and a missing one gives None.
+    """
+    if modified is None:
+        if not os.path.lexists(path):
+            return None
+        modified = os.lstat(path).st_mtime
     folder, name = os.path.split(path)
     if training_starts(os.path.realpath(folder), Files()).get(name, math.inf) <= modified or is_written(path):
         raise OSError("a running training writes it")
@@ -50,11 +57,11 @@ def inspect(path: str, modified: float) -> Source:
         return {"size": os.fstat(stream.fileno()).st_size, "modified": modified, "sha256": _digest(stream)}
 
 
-def read(path: str, modified: float, offset: int) -> str:
+def read(path: str, modified: float, offset: int, size: int | None = None) -> str:
     """Return a part of a model in Base64. Raises OSError if it has another date."""
     with _opened(path, modified) as stream:
         stream.seek(offset)
-        return base64.b64encode(stream.read(PART_BYTES)).decode()
+        return base64.b64encode(stream.read(min(size or PART_BYTES, PART_BYTES))).decode()
 
 
 @contextlib.contextmanager
@@ -83,9 +90,7 @@ def begin(target: Target, check_mode: bool) -> bool:
         return False
     if not check_mode:
         discard(path)
-    _total, _used, free = shutil.disk_usage(next(filter(os.path.isdir, pathlib.Path(path).parents)))
-    if free - target["size"] < MIN_FREE_BYTES:
-        raise OSError(f"the disk of {folder} has {free / 10**9:.1f} GB free, and a copy must leave 10 GB")
+    check_room(path, target["size"])
     if not check_mode:
         if not os.path.isdir(folder):
             os.mkdir(folder)
@@ -93,6 +98,15 @@ def begin(target: Target, check_mode: bool) -> bool:
         os.close(os.open(_temporary(path), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644))
         _give_to_folder_owner(_temporary(path))
     return True
+
+
+def check_room(path: str, size: int) -> None:
+    """Raise OSError if a file of this size would leave too little of its disk free."""
+    _total, _used, free = shutil.disk_usage(next(filter(os.path.isdir, pathlib.Path(path).parents)))
+    if free - size < MIN_FREE_BYTES:
+        raise OSError(
+            f"the disk of {os.path.dirname(path)} has {free / 10**9:.1f} GB free, and a copy must leave 10 GB"
+        )
 
 
 def write(path: str, content: str) -> None:
@@ -136,9 +150,10 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     step, path, target = parameters["step"], parameters["path"], t.cast(Target, parameters)
     try:
         if step == "inspect":
-            return {"changed": False, "source": inspect(path, parameters["modified"])}
+            return {"changed": False, "source": inspect(path, parameters.get("modified"))}
         if step == "read":
-            return {"changed": False, "content": read(path, parameters["modified"], parameters["offset"])}
+            content = read(path, parameters["modified"], parameters["offset"], parameters.get("size"))
+            return {"changed": False, "content": content}
         if step == "begin":
             return {"changed": begin(target, check_mode)}
         if not check_mode:

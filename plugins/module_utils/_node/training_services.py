@@ -32,6 +32,12 @@ def role_in(command_line: str) -> ServiceRole | None:
     return next((role for role, name in _NAMES.items() if name in command_line), None)
 
 
+def options_of(argv: t.Sequence[str]) -> dict[str, str]:
+    """Return the word that follows each word of a command line. As for argparse, an option's last value counts."""
+    words = [part for word in argv for part in (word.split("=", 1) if word[:2] == "--" else [word])]
+    return dict(zip(words, words[1:]))
+
+
 def code_folder(argv: t.Sequence[str] | None, directory: str | None, executable: str | None = None) -> str:
     """Return the folder `ai-service` from which a command line runs one of RingRift's scripts or modules."""
     script = command.script_of(argv, executable)[1] or ""

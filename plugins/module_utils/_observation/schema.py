@@ -569,19 +569,38 @@ class Protection(t.TypedDict):
     last_hang: Hang | None
 
 
+class DiscardedIteration(t.TypedDict):
+    """An iteration that a training loop has given up."""
+
+    iteration: int
+    stage: str
+    error: str
+
+
 class WorkFolder(t.TypedDict):
     """The files of a training loop. A time is None if its file is missing."""
 
     path: str
     metrics_path: str
+    # This is empty if neither a process nor a unit shows it.
+    command: list[str]
     best_at: float | None
     metrics_at: float | None
     # When it has last saved a game.
     game_at: float | None
+    # The used share of its file system.
+    disk_percent: float | None
+    # This changes with the best network, the metrics, and the data of the finished iterations.
+    signature: str
     iteration: int | None
     stage: str | None
-    # The controller adds these: whether it has these files, when it has last got any, and why its last copy has failed.
+    # The last iteration in its metrics, or None if they can't be read.
+    finished: int | None
+    discarded: DiscardedIteration | None
+    # The controller adds these: whether the loop can continue from its copy, which files that copy could not find, when
+    # it has last finished a copy, and why its last copy has failed.
     is_saved: bool
+    lacks: list[str]
     copied_at: float | None
     copy_error: str | None
 

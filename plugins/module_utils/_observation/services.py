@@ -5,26 +5,24 @@
 
 from __future__ import annotations
 
-import contextlib
-import json
 import os
 import re
-import typing as t
 
 from .._node import procfs, secrets, training_services
 from .._node.training_services import ServiceRole
 from .._ringrift import layout
 from .._service import service_status
 from .._starts import discovery, systemctl
+from . import work_folders
 from .observed_node import ObservedNode
 from .schema import TrainingService, WorkFolder
 
-MAX_SERVICES, SEARCHED_LINES, LINE_LENGTH = 20, 40, 300
+MAX_SERVICES, SEARCHED_LINES, LINE_LENGTH = 100, 40, 300
 _ERROR = re.compile(r"ERROR|CRITICAL|\w(Error|Exception):")
 
 
 def probe(node: ObservedNode) -> list[TrainingService]:
-    """Return the services that run, those that only have a unit, and the loops that earlier checks have seen."""
+    """Return the services that run, those that only have a unit, and the work folders without either."""
     roles = {name: training_services.role_in(unit.get("ExecStart", "")) for name, unit in node.units.items()}
     units = {name: role for name, role in roles.items() if role}
     services = []
@@ -35,13 +33,17 @@ def probe(node: ObservedNode) -> list[TrainingService]:
         services.append({**_service(node, "loop", None, process), "pid": None, "started_at": None, "is_active": True})
     for name in sorted(units.keys() - {service["unit"] for service in services}):
         services.append(_service(node, units[name], name, None))
-    for known in node.parameters.get("loops") or ():
-        if any(service["work"] and service["work"]["path"] == known["path"] for service in services):
+    remembered = [(loop["path"], loop["metrics_path"], loop["unit"]) for loop in node.parameters.get("loops") or ()]
+    on_disk = [(path, f"{path}/{layout.METRICS}", None) for path in work_folders.on_disk(node)]
+    seen = {os.path.realpath(node.files.real(service["work"]["path"])) for service in services if service["work"]}
+    for path, metrics_path, unit in (*remembered, *on_disk):
+        real_path = os.path.realpath(node.files.real(path))
+        if real_path in seen or not node.files.is_directory(path):
             continue
-        of_unit = [one for one in services if one["unit"] and one["unit"] == known["unit"] and not one["work"]]
-        if node.files.is_directory(known["path"]):
-            services += [] if of_unit else [_service(node, "loop", None, None)]
-            (of_unit or services)[-1]["work"] = _work_folder(node, known["path"], known["metrics_path"])
+        seen.add(real_path)
+        of_unit = [one for one in services if unit and one["unit"] == unit and not one["work"]]
+        services += [] if of_unit else [_service(node, "loop", None, None)]
+        (of_unit or services)[-1]["work"] = work_folders.read(node.files, path, metrics_path)
     return services[:MAX_SERVICES]
 
 
@@ -64,42 +66,36 @@ def _service(
         "is_active": unit.get("ActiveState") in systemctl.RUNNING_STATES,
         "result": unit.get("Result"),
         "restarts": int(unit.get("NRestarts") or 0),
-        "work": _work_folder(node, *_paths_of(process)) if process and role == "loop" else None,
+        "work": _work_folder(node, unit, process) if role == "loop" else None,
         "last_lines": _last_lines(node, unit, process) if role == "loop" else [],
     }
 
 
-def _paths_of(process: procfs.Process) -> tuple[str, str]:
-    """Return the work folder of a running loop, and its file of metrics."""
-    words = [part for word in process.argv or () for part in (word.split("=", 1) if word[:2] == "--" else [word])]
-    values = dict(zip(words, words[1:]))
+def _work_folder(
+    node: ObservedNode, unit: systemctl.UnitProperties, process: procfs.Process | None
+) -> WorkFolder | None:
+    """Return the work folder of a running loop, or the existing one that the settings of a stopped unit name."""
+    command = list(process.argv or ()) if process else _command_of(node, unit)
+    directory = process.cwd if process else unit.get("WorkingDirectory", "").lstrip("!")
+    values = training_services.options_of(command)
     folder = values.get(layout.WORK_FOLDER_OPTION) or layout.WORK_FOLDER
     metrics = values.get(layout.METRICS_OPTION) or f"{folder}/{layout.METRICS}"
-    directory = process.cwd or "/"
-    return os.path.normpath(os.path.join(directory, folder)), os.path.normpath(os.path.join(directory, metrics))
+    path, metrics_path = (os.path.normpath(os.path.join(directory or "/", name)) for name in (folder, metrics))
+    if process or (command and node.files.is_directory(path)):
+        return work_folders.read(node.files, path, metrics_path, command)
+    return None
 
 
-def _work_folder(node: ObservedNode, path: str, metrics_path: str) -> WorkFolder:
-    games = (
-        node.files.modified(f"{path}/{name}") for name in filter(layout.GAME_FILE.fullmatch, node.files.names(path))
-    )
-    progress: dict[str, t.Any] = {}
-    # The loop does not write this file atomically.
-    with contextlib.suppress(TypeError, ValueError):
-        progress = dict(json.loads(node.files.text(f"{path}/{layout.PROGRESS}") or ""))
-    iteration, stage = progress.get("iteration"), progress.get("stage")
-    return {
-        "path": path,
-        "metrics_path": metrics_path,
-        "best_at": node.files.modified(f"{path}/{layout.BEST_NETWORK}"),
-        "metrics_at": node.files.modified(metrics_path),
-        "game_at": max(filter(None, games), default=None),
-        "iteration": iteration if isinstance(iteration, int) else None,
-        "stage": stage[:LINE_LENGTH] if isinstance(stage, str) else None,
-        "is_saved": False,
-        "copied_at": None,
-        "copy_error": None,
-    }
+def _command_of(node: ObservedNode, unit: systemctl.UnitProperties) -> list[str]:
+    """Return a unit's command line, with the values of its variables."""
+    program = re.search(r"argv\[\]=(.*?) ; ignore_errors=", unit.get("ExecStart", ""))
+    environment = discovery.environment_of(node.files, unit)[0]
+    words = []
+    for word in program[1].split() if program else ():
+        value = re.sub(r"\$\{?(\w+)\}?", lambda match: environment.get(match[1], match[0]), word)
+        # Only a variable without braces can stand for several words.
+        words += value.split() if re.fullmatch(r"\$\w+", word) else [value]
+    return words
 
 
 def _last_lines(node: ObservedNode, unit: systemctl.UnitProperties, process: procfs.Process | None) -> list[str]:

@@ -41,16 +41,21 @@ def disk(node: ObservedNode) -> Disk:
     read_only = [folder for usage in usages for folder in usage["read_only"] if folder != (path or "/")]
     folders: dict[str, FolderSize] = {}
     if not failures and (fullest["used_percent"] or 0.0) >= NO_JOBS_PERCENT:
-        node.run_with_timeout("disk", functools.partial(_add_sizes, node, path, folders), None, FOLDER_TIMEOUT)
+        # A training loop's folder is named if it is on the same disk.
+        loops = filter(None, (service["work"] for service in node.observation["services"]))
+        used = fullest["used_percent"] or 0.0
+        growing = {name: f"{path}/{name}" for name in GROWING_FOLDERS}
+        growing |= {work["path"]: work["path"] for work in loops if abs((work["disk_percent"] or 0.0) - used) <= 0.1}
+        node.run_with_timeout("disk", functools.partial(_add_sizes, node, growing, folders), None, FOLDER_TIMEOUT)
         # The sizes are only evidence, so the probe is complete without them.
         node.errors.pop("disk", None)
     return {**fullest, "read_only": read_only, "folders": dict(folders)}
 
 
-def _add_sizes(node: ObservedNode, path: str, sizes: dict[str, FolderSize]) -> None:
-    for name in GROWING_FOLDERS:
-        if node.files.is_directory(f"{path}/{name}"):
-            sizes[name] = _size(node.files.real(f"{path}/{name}"))
+def _add_sizes(node: ObservedNode, paths: dict[str, str], sizes: dict[str, FolderSize]) -> None:
+    for name, path in paths.items():
+        if node.files.is_directory(path):
+            sizes[name] = _size(node.files.real(path))
 
 
 def _size(folder: str) -> FolderSize:

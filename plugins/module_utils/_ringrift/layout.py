@@ -71,5 +71,15 @@ LOOP_SUPERVISOR = "scripts/minimal_loop_supervisor.sh"
 WORK_FOLDER_OPTION, METRICS_OPTION, WORK_FOLDER = "--work-dir", "--log-file", "data/minimal_loop"
 # These are relative to the work folder. The loop adds a row to its metrics after each iteration.
 BEST_NETWORK, METRICS, PROGRESS = "models/best.pth", "metrics.jsonl", "progress.json"
+# The loop trains on the data of this many iterations, unless its option names another window.
+WINDOW_OPTION, WINDOW = "--train-window", 10
+ITERATIONS_OPTION = "--iterations"
+DATA_FILE = re.compile(r"iter_(\d+)\.npz")
+# Without this option, it compares new data with that of its last iterations, and reads it if a row has no summary.
+NO_QUALITY_OPTION, COMPARED_ITERATIONS = "--skip-quality-check", 5
+# It checks the iterations of an earlier loop against these files.
+EARLIER_RECORDS = ("data_quality_history.jsonl", "metrics.jsonl.legacy-prefix.json")
+# It records the last iteration that it has given up beside its metrics, but a failed training only as its stage.
+SKIP_SUFFIX, FAILED_STAGE, FINISHED_STAGE = ".skipped.json", "training_failed", "complete"
 # The loop writes one of these after each game of its self-play and of its evaluation.
 GAME_FILE = re.compile(r"iter_\d+_(selfplay_\w+\.jsonl|eval_\w+\.json)")

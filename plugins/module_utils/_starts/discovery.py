@@ -22,7 +22,7 @@ from .._ringrift.launch import COORDINATOR_VARIABLE
 from .._ringrift.layout import DOTENV_FILES, ENVIRONMENT_FILES
 from .command_actions import StartCommand, find_actions
 from .cron import parse_crontab
-from .environment_files import as_environment, parse_dotenv, parse_environment_file
+from .environment_files import Assignment, as_environment, parse_dotenv, parse_environment_file
 from .invocation import tests_update_switch, updates_source
 from .mechanisms import CoordinatorEntry, Mechanism, SelfUpdate, StartupConfiguration
 from .on_start_edit import with_block
@@ -135,6 +135,19 @@ def _parse_unit_environment(text: str) -> dict[str, str]:
     return variables
 
 
+def environment_of(files: Files, properties: UnitProperties) -> tuple[dict[str, str], dict[str, list[Assignment]]]:
+    """Return a unit's environment, and the assignments in each of its environment files."""
+    patterns = re.findall(r"(\S.*?) \(ignore_errors=\w+\)", properties.get("EnvironmentFiles", ""))
+    paths = [path for pattern in patterns for path in (files.glob(pattern) or [pattern])]
+    variables = {path: parse_environment_file(files.text(path, _MAX_FILE_SIZE) or "") for path in paths}
+    environment = _parse_unit_environment(properties.get("Environment", ""))
+    for assignments in variables.values():
+        environment.update(as_environment(assignments))
+    for unset in properties.get("UnsetEnvironment", "").split():
+        environment.pop(unset, None)
+    return environment, variables
+
+
 def script_reader(files: Files) -> ReadFile:
     """Return a function that reads a script, unless the script is part of the distribution."""
 
@@ -211,18 +224,9 @@ class _MechanismReader:
         )
         if properties.get("LoadState") != "loaded" or not (path and program):
             return
-        patterns = re.findall(r"(\S.*?) \(ignore_errors=\w+\)", properties.get("EnvironmentFiles", ""))
-        environment_files = [path for pattern in patterns for path in (self.files.glob(pattern) or [pattern])]
+        environment, variables = environment_of(self.files, properties)
+        environment_files = list(variables)
         unit_texts = {file_path: self.files.text(file_path, _MAX_FILE_SIZE) or "" for file_path in (path, *drop_ins)}
-        variables = {
-            file_path: parse_environment_file(self.files.text(file_path, _MAX_FILE_SIZE) or "")
-            for file_path in environment_files
-        }
-        environment = _parse_unit_environment(properties.get("Environment", ""))
-        for assignments in variables.values():
-            environment.update(as_environment(assignments))
-        for unset in properties.get("UnsetEnvironment", "").split():
-            environment.pop(unset, None)
         user, active = properties.get("User") or None, runs_or_starts(properties)
         home = self.files.home_of(user) if user else None
         directory = properties.get("WorkingDirectory", "").lstrip("!") or None

@@ -1,27 +1,43 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller's copies of each training loop's best network and metrics.
-
-A *series* is the history of one work folder, from its first iteration on. It has a folder `<node>/<work folder>-<n>`
-with the latest `metrics.jsonl`, and with one `best_<date>.pth` for each best network. Copies keep their files' dates.
-"""
+"""The controller's copies of the training loops. Each work folder has the series `<node>/<work folder>-<n>`."""
 
 import contextlib
-import datetime
+import fcntl
+import hashlib
 import os
 import re
+import typing as t
 from pathlib import Path
 
 from ...module_utils._observation.schema import WorkFolder
-from ...module_utils._ringrift.layout import METRICS
-
-KEPT_NETWORKS = 10
-_LAST_DATE = 253402300799.0
+from ._series import Series
 
 
 def _safe(name: str) -> str:
     return re.sub(r"^\.|[^\w.-]", "_", name, flags=re.ASCII)[:100]
+
+
+def _folder_of(directory: str, node: str) -> Path:
+    return Path(os.path.expanduser(directory), _safe(node)).absolute()
+
+
+def series_of(directory: str, node: str) -> list[Series]:
+    """Return all series of a node, those of each name from the first to the last."""
+    folders = (path for path in _folder_of(directory, node).glob("*-*") if re.fullmatch(r"[^.].*-[0-9]+", path.name))
+    return [Series(path) for path in sorted(folders, key=_name_and_number)]
+
+
+def _name_and_number(folder: Path) -> tuple[str, int]:
+    name, _dash, number = folder.name.rpartition("-")
+    return name, int(number)
+
+
+def is_saved(directory: str, node: str, signature: str) -> bool:
+    """Return whether a loop can continue from the copy of the work folder that has this signature."""
+    copies = (series for series in series_of(directory, node) if series.record["signature"] == signature)
+    return any(not series.record["lacks"] and series.is_intact() for series in copies)
 
 
 class Archive:
@@ -29,48 +45,58 @@ class Archive:
 
     def __init__(self, directory: str, node: str, work: WorkFolder) -> None:
         """Locate the archive. `directory` is `p2p_networks_directory`."""
-        self.folder = Path(os.path.expanduser(directory), _safe(node)).absolute()
-        self._work, self._name = work, _safe(os.path.basename(work["path"]))
-        self._error_file = self.folder / f"{self._name}.error"
-        self.new_metrics = self.folder / f".{self._name}.{os.getpid()}.jsonl"
-        date = datetime.datetime.fromtimestamp(min(max(work["best_at"] or 0.0, 0.0), _LAST_DATE), datetime.UTC)
-        self.best_name = f"best_{date:%Y%m%dT%H%M%SZ}.pth"
+        self.folder, self._directory, self._node = _folder_of(directory, node), directory, node
+        self._work, self._name = work, _safe(os.path.basename(work["path"])) or "_"
+        # It keeps the downloads and the error of a copy until that has finished.
+        self.incoming = self.folder / f".incoming-{hashlib.sha256(work['path'].encode()).hexdigest()[:12]}"
 
-    def _series(self) -> dict[int, Path]:
-        matches = (re.fullmatch(rf"{re.escape(self._name)}-(\d+)", path.name) for path in self.folder.glob("*"))
-        return {int(match[1]): self.folder / match[0] for match in matches if match}
+    def _with_same_name(self) -> list[Series]:
+        candidates = series_of(self._directory, self._node)
+        return [series for series in candidates if _name_and_number(series.folder)[0] == self._name]
+
+    def _own(self) -> list[Series]:
+        """Return the series that the folder may continue. The last one has got its latest copy."""
+        own = [series for series in self._with_same_name() if series.record["path"] in ("", self._work["path"])]
+        return sorted(own, key=lambda series: series.record["copied_at"])
 
     def described(self) -> WorkFolder:
         """Return the work folder with what the controller has of it."""
-        work: WorkFolder = {**self._work, "is_saved": False, "copied_at": None, "copy_error": None}
+        work: WorkFolder = {**self._work, "is_saved": False, "lacks": [], "copied_at": None, "copy_error": None}
         with contextlib.suppress(OSError, ValueError):
-            work["copy_error"] = self._error_file.read_text(encoding="utf-8")
-        for series in self._series().values():
-            with contextlib.suppress(OSError):
-                status = (series / METRICS).stat()
-                work["copied_at"] = max(work["copied_at"] or 0.0, status.st_ctime)
-                has_metrics = abs(status.st_mtime - (work["metrics_at"] or status.st_mtime)) < 0.001
-                work["is_saved"] |= has_metrics and (series / self.best_name).is_file()
+            work["copy_error"] = (self.incoming / "error").read_text(encoding="utf-8")
+        for series in self._own():
+            record = series.record
+            work["copied_at"] = record["copied_at"] or None
+            is_current = record["signature"] == work["signature"] and work["command"] in ([], record["command"])
+            if is_current and series.is_intact():
+                work["is_saved"], work["lacks"] = not record["lacks"], record["lacks"]
         return work
 
-    def series_for_new_metrics(self) -> Path:
-        """Return the series whose metrics the new ones extend, or else a new one. Raises OSError."""
-        series, new = self._series(), self.new_metrics.read_bytes()
-        saved = {path: (path / METRICS).read_bytes() if (path / METRICS).exists() else b"" for path in series.values()}
-        extended = [path for _number, path in sorted(series.items(), reverse=True) if new.startswith(saved[path])]
-        following = self.folder / f"{self._name}-{max(series, default=0) + 1}"
-        return max(extended, key=lambda path: len(saved[path]), default=following)
+    @contextlib.contextmanager
+    def locked(self) -> t.Iterator[None]:
+        """Hold the lock of the node's series. Raises BlockingIOError if another run has it, and OSError."""
+        self.folder.mkdir(parents=True, exist_ok=True)
+        with (self.folder / ".lock").open("a") as stream:
+            fcntl.flock(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            yield
 
-    def complete(self, series: Path) -> None:
-        """Add the new metrics to the series that has got the best network, and delete old networks. Raises OSError."""
-        self.new_metrics.replace(series / METRICS)
-        earlier = sorted(path for path in series.glob("best_????????T??????Z.pth") if path.name != self.best_name)
-        for path in earlier[: 1 - KEPT_NETWORKS]:
-            path.unlink()
-        self._error_file.unlink(missing_ok=True)
+    def series_for(self, metrics: bytes | None) -> Series:
+        """Return the series that these metrics continue, or else a new one. Without any, it is the latest one."""
+        own = self._own()
+        for series in own:
+            series.adopt_files()
+        if metrics is None:
+            continued = own[-1:]
+        else:
+            continued = [series for series in reversed(own) if series.is_continued_by(metrics)]
+        last = max((_name_and_number(series.folder)[1] for series in self._with_same_name()), default=0)
+        following = Series(self.folder / f"{self._name}-{last + 1}")
+        chosen = max(continued, key=lambda series: series.record["metrics_size"], default=following)
+        chosen.record.update({"node": self._node, "path": self._work["path"]})
+        return chosen
 
     def record_failure(self, error: str) -> None:
         """Keep an error for the next check, if the disk allows that."""
         with contextlib.suppress(OSError):
-            self.new_metrics.unlink(missing_ok=True)
-            self._error_file.write_text(error, encoding="utf-8")
+            self.incoming.mkdir(exist_ok=True)
+            (self.incoming / "error").write_text(error, encoding="utf-8")

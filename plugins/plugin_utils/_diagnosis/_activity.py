@@ -3,9 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What one check hands to the next about the cluster's work, because RingRift's software soon forgets it. Pure."""
 
+import contextlib
 import typing as t
 
-from ...module_utils._observation.schema import JobTime
+from ...module_utils._observation.schema import DiscardedIteration, JobTime
 from .._base._host import Host
 from .._facts import _validation
 
@@ -109,14 +110,21 @@ class Failure(t.TypedDict):
 class Loop(t.TypedDict):
     """A training loop, as the last check has seen it."""
 
-    path: t.Annotated[str, "its work folder; empty until a check has seen it run"]
+    path: t.Annotated[str, "its work folder; empty if no check has found one"]
     metrics_path: str
     unit: str | None
     started_at: float | None
-    ran_at: t.Annotated[float | None, "when a check has last seen it run"]
+    ran_at: t.Annotated[float | None, "when a check has last seen it run, or has noticed its early end"]
+    gone_at: t.Annotated[float | None, "when a check has first missed its folder"]
     metrics_at: float | None
+    finished: t.Annotated[int, "its last finished iteration"]
+    discarded: t.Annotated[DiscardedIteration | None, "the last iteration that it has given up since then"]
+    reset_from: t.Annotated[int, "the iteration that it had finished before its metrics went back"]
+    reset_at: float | None
     unit_restarts: int
     restarts: t.Annotated[int, "how often it has started again since its last iteration"]
+    signature: t.Annotated[str, "it changes with the files that a copy needs"]
+    is_saved: t.Annotated[bool, "it can continue from the controller's copy, or has nothing to save"]
     copied_at: float | None
     unsaved_since: t.Annotated[float | None, "since when no copy has succeeded although one is due"]
 
@@ -176,9 +184,32 @@ def empty() -> Activity:
     }
 
 
+def new_loop() -> Loop:
+    """Return a loop of which nothing is known."""
+    known = {"path": "", "metrics_path": "", "signature": "", "is_saved": True}
+    counts = dict.fromkeys(("finished", "reset_from", "unit_restarts", "restarts"), 0)
+    return t.cast(Loop, {**dict.fromkeys(Loop.__annotations__), **known, **counts})
+
+
+def unsaved_paths(activity: Activity, name: str) -> list[str]:
+    """Return the work folders of a node that are not saved, as far as the last check that reached it has seen."""
+    return [loop["path"] for loop in activity["loops"].get(name, ()) if not loop["is_saved"]]
+
+
+def _with_todays_loops(stored: dict[str, t.Any]) -> dict[str, t.Any]:
+    """Add the keys that the loops in a report of 3.0.0 lack."""
+    with contextlib.suppress(AttributeError, KeyError, TypeError):
+        loops = {
+            name: [{**new_loop(), "is_saved": loop["unsaved_since"] is None, **loop} for loop in known]
+            for name, known in stored["loops"].items()
+        }
+        return {**stored, "loops": loops}
+    return stored
+
+
 def parse(stored: object) -> Activity:
     """Return the activity in an earlier report. A part that is missing or invalid is empty."""
-    parts = stored.items() if isinstance(stored, dict) else ()
+    parts = _with_todays_loops(stored).items() if isinstance(stored, dict) else ()
     valid = {name: part for name, part in parts if _validation.checked({**empty(), name: part}, Activity)}
     return _validation.checked({**empty(), **valid}, Activity) or empty()
 

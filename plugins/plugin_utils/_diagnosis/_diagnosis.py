@@ -13,14 +13,14 @@ from .._findings._catalogue import Code
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._topology._types import ClusterPlan
-from . import _repairs, _view
+from . import _activity, _repairs, _view
 from ._rules import RULES
 from ._types import Diagnosis, DiagnosisContext, NodeDiagnosis
 from ._view import ClusterView
 from .cluster import _voters
 from .leader import _stalls
 from .node import _failed_probes, _gpus, _protection, _skipped_nodes, _tailscale, _unreachable, _vitals
-from .work import _jobs, _tracking, _workers
+from .work import _jobs, _loops, _tracking, _workers
 
 
 def diagnose(
@@ -100,7 +100,8 @@ def _for_output(findings: t.Sequence[Finding], view: ClusterView) -> list[Findin
         # Findings that only follow from the missing responses would be misleading.
         return _findings.sort_findings([offline, *(finding.copy() for finding in view.cluster["findings"])])
     shown = _skipped_nodes.with_one_finding_each(findings, view)
-    return _findings.sort_findings(_tailscale.with_warnings(finding, view) for finding in shown)
+    warned = (_loops.with_warning(_tailscale.with_warnings(finding, view), view) for finding in shown)
+    return _findings.sort_findings(warned)
 
 
 def _node(name: str, codes: list[Code], view: ClusterView) -> NodeDiagnosis:
@@ -110,6 +111,8 @@ def _node(name: str, codes: list[Code], view: ClusterView) -> NodeDiagnosis:
         node["acts_as_leader"] = True
     if name in view.voters:
         node["voter"] = True
+    if unsaved := _activity.unsaved_paths(view.activity, name):
+        node["unsaved"] = unsaved
     if observation is None:
         if state["answers"]:
             node["responds"] = True

@@ -132,6 +132,8 @@ class NodeVitals(t.TypedDict):
 class NodeDiagnosis(_NodeDiagnosis, total=False):
     voter: bool
     vitals: NodeVitals
+    # Its work folders that are not saved, also if the node was not checked.
+    unsaved: list[str]
     # Its trainings survive a crash.
     under_keeper: bool
     # Its trainings survive a restart.

@@ -65,6 +65,7 @@ CAUSES: dict[Cause, Entry] = {
         "A run can refuse to retire a voter; see docs/routine.md#retire-a-machine. If the machine is still rented, "
         "see UNREACHABLE.",
         first=STABILIZE.with_variables(p2p_gone=["NODE"]),
+        ends_machine=True,
     ),
     "OBSERVATION_INVALID.malformed": Entry(
         "high",
@@ -169,7 +170,7 @@ CAUSES: dict[Cause, Entry] = {
     "NO_ORCHESTRATOR.pytorch": _cannot_install(
         "PyTorch can't train on the machine",
         "Check the driver with `nvidia-smi`, or rent an image whose driver and PyTorch fit RingRift's requirements.",
-    ),
+    )._replace(ends_machine=True),
     "NO_ORCHESTRATOR.worker": _NOT_INSTALLED,
     "NO_ORCHESTRATOR.voter": _NOT_INSTALLED._replace(summary="This voter has lost its checkout, so it cannot vote"),
     "SAME_MACHINE": Entry(

@@ -15,6 +15,7 @@ ObstacleName = t.Literal[
     "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
     "voters_unverified", "voters_slow", "voters_removed", "voters_lost",
     "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new", "service_holds_code",
+    "iterations_fail", "iteration_rejected", "loop_without_gpu", "loop_volume", "set_is_incomplete",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -55,6 +56,30 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "service_holds_code": Obstacle(
         "Its <service> runs that commit, so updates skip the node. Stop the service, run this, and start it again.",
         None,
+        fails_run=False,
+    ),
+    "iterations_fail": Obstacle(
+        "Fix the error, or stop the loop. Until then, it plays games for hours and discards them. A restart alone does "
+        "not help.",
+        fails_run=False,
+    ),
+    "iteration_rejected": Obstacle(
+        "No action is needed yet. The loop plays on, and a second such iteration in a row alerts.",
+        fails_run=False,
+        severity="medium",
+    ),
+    "loop_without_gpu": Obstacle(
+        "It computes on the CPU. Check that the PyTorch of its environment finds CUDA, and restart it.",
+        fails_run=False,
+        severity="medium",
+    ),
+    "loop_volume": Obstacle(
+        "Enlarge its volume, or delete the `models/candidate_*.pth` and `combined_*.npz` of finished iterations.",
+        fails_run=False,
+    ),
+    "set_is_incomplete": Obstacle(
+        "Put these files back if you have them. The controller has the rest, and keeps any earlier complete set.",
+        DIAGNOSE,
         fails_run=False,
     ),
     "model_is_gone": Obstacle(

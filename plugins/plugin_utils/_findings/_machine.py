@@ -43,6 +43,7 @@ _GPU_FAILED = Entry(
     "A GPU is unusable",
     "Reboot the machine (voters one at a time). If that does not help, replace it.",
     first=NVIDIA_SMI,
+    ends_machine=True,
 )
 
 CAUSES: dict[Cause, Entry] = {
@@ -68,6 +69,7 @@ CAUSES: dict[Cause, Entry] = {
         "The orchestrator's storage is read-only",
         "Look for disk errors in the kernel's log. Mount the folder writable again, or replace the machine.",
         first=node_command("dmesg --level=err,crit", "reads"),
+        ends_machine=True,
         prevents_joining=True,
     ),
     "MEMORY_KILLS.killed": Entry(
@@ -148,6 +150,7 @@ CAUSES: dict[Cause, Entry] = {
         "The node has fewer GPUs than the hosts file lists",
         "Correct `gpu` in the hosts file, or have the provider replace the machine.",
         first=NVIDIA_SMI,
+        ends_machine=True,
     ),
     "GPU_UNUSABLE.hidden": Entry(
         "high",

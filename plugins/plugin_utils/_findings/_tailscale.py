@@ -61,6 +61,7 @@ CAUSES: dict[Cause, Entry] = {
         "`--tun=userspace-networking`. Otherwise, rent one that has them, or a virtual machine.",
         "RingRift only sends heartbeats through Tailscale's proxy, and with PySyncObj 0.3.17 even those fail.",
         first=node_command("ls -l /dev/net/tun", "reads"),
+        ends_machine=True,
         prevents_joining=True,
     ),
     "OVERLAY_DOWN.logged_out": Entry(

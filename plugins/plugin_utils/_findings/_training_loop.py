@@ -26,19 +26,22 @@ CAUSES: dict[Cause, Entry] = {
     "TRAINING_LOOP.restarting": Entry(
         "high",
         "The training loop keeps restarting",
-        "Fix what its last lines show. It then continues with the games that it has saved.",
+        "Fix what its last lines show. If they say `Best model disagrees`, it was stopped during a promotion: copy the "
+        "candidate of its last iteration over `models/best.pth`.",
         first=_STATUS,
     ),
     "TRAINING_LOOP.stalled": Entry(
         "high",
         "The training loop makes no progress",
-        "Read its last lines, and restart it. On the same commit, it continues with the games that it has saved.",
+        "Read its last lines, and restart it. On the same commit, it keeps its games, but trains again and loses an "
+        "unfinished evaluation.",
         first=_STATUS,
     ),
     "TRAINING_LOOP.ended": Entry(
-        "medium",
-        "A training loop without a unit has ended during an iteration",
-        "Start it again, unless you have stopped it.",
+        "high",
+        "A training has ended before its last iteration",
+        "Start it again, unless you have ended it. If its files are gone, continue from its last saved set (see "
+        "docs/routine.md#the-training-loop).",
         first=_STATUS,
         is_over=True,
     ),
@@ -55,19 +58,19 @@ CAUSES: dict[Cause, Entry] = {
     # Every iteration of a healthy loop leads to this, so it only counts as a repair once the copy is overdue.
     "MODEL_UNSAVED.due": Entry(
         "low",
-        "The training loop's best network or metrics are not saved yet",
+        "The training loop's latest files are not saved yet",
         "`stabilize` and the scheduled check copy them to `p2p_networks_directory`.",
     ),
     "MODEL_UNSAVED.failing": Entry(
         "high",
-        "The training loop's best network or metrics are still only on its node",
+        "The training loop's latest files are still only on its node",
         "`stabilize` copies them to `p2p_networks_directory`, or says why it can't.",
         "A copy must leave 10 GB free. If the evidence shows no failure, run `schedule` again.",
         repair="models",
     ),
     "MODEL_UNSAVED.lost": Entry(
         "medium",
-        "A finished model is gone, and has never reached the leader",
+        "A finished model, or a file that a training needs, is gone and has no copy",
         "Train it again. The scheduled check fetches such models before the next training can overwrite them.",
         is_over=True,
     ),

@@ -31,6 +31,7 @@ KEPT_VARIABLES = (
 # Earlier releases wrote the cron line with Ansible's module, which puts this line above it.
 CRON_MARKER = "#Ansible: ringrift.p2p check"
 _RUNS_CHECK = re.compile(r"\s*[^#\s].*(ringrift\.p2p\.diagnose|playbooks/diagnose\.yml)")
+Alerting = t.Literal["file", "settings", "nobody"]
 
 
 class Controller(t.NamedTuple):
@@ -137,20 +138,18 @@ def _checks_other_cluster(controller: Controller, line: str) -> bool:
     return any(map(os.path.exists, other_folders | other_inventories))
 
 
-def needs_notify_option(variables: t.Mapping[str, object], typed: t.Mapping[str, object]) -> bool:
-    """Return whether the check must be told to use the webhook file. `typed` are the variables after -e.
+def alerting(variables: t.Mapping[str, object], typed: t.Mapping[str, object], has_file: bool) -> Alerting:
+    """Return where the check finds whom to alert. `typed` are the variables after -e.
 
-    Raises ValueError if a URL is typed, or if the check could alert nobody.
+    Raises ValueError if a URL is typed.
     """
     names = ("p2p_heartbeat_url", "p2p_notify")
     with_url = [name for name in names if _switch_of(typed.get(name)) is None]
     if with_url:
         raise ValueError(f"A URL must not be part of a scheduled command. Set {' and '.join(with_url)} in group_vars.")
-    if variables.get("p2p_notify") is None or _switch_of(variables["p2p_notify"]):
-        return True
-    if all(_switch_of(variables.get(name)) is False for name in names):
-        raise ValueError("p2p_notify is off and p2p_heartbeat_url is not set, so a scheduled check could alert nobody.")
-    return False
+    if has_file if variables.get("p2p_notify") is None else _switch_of(variables["p2p_notify"]):
+        return "file"
+    return "nobody" if all(_switch_of(variables.get(name)) is False for name in names) else "settings"
 
 
 def _switch_of(value: object) -> bool | None:

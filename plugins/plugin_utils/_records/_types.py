@@ -57,6 +57,7 @@ class NodeSummary(t.TypedDict):
     responds: t.NotRequired[t.Annotated[bool, "it was not checked, but its orchestrator has responded to a node"]]
     voter: t.NotRequired[bool]
     vitals: t.NotRequired[t.Annotated[NodeVitals, "missing: the node was not checked"]]
+    unsaved: t.NotRequired[t.Annotated[list[str], "its work folders that are not saved, also if it was not checked"]]
     failed_probes: t.NotRequired[t.Annotated[Probes, "probes without a result; missing: the node was not checked"]]
     protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
     under_keeper: t.NotRequired[t.Annotated[bool, "the keeper runs its orchestrator, so trainings survive a crash"]]
@@ -82,7 +83,7 @@ class ClusterSnapshot(t.TypedDict):
     findings: list[ReportedFinding]
 
 
-SetupStep = t.Literal["chat", "schedule"]
+SetupStep = t.Literal["chat", "schedule", "saving"]
 RemainingReason = t.Literal["jobs", "held", "maintenance", "skipped", "unknown", "failed"]
 
 

@@ -60,6 +60,7 @@ SETUP_STEPS: dict[SetupStep, NextStep] = {
         waits=True,
     ),
     "schedule": NextStep("Schedule the check, so that your chat hears of problems", _SCHEDULE),
+    "saving": NextStep("Schedule the check, so that the training loop is saved after each iteration", _SCHEDULE),
 }
 
 # The run was blocked, or has found its own next step.
@@ -231,6 +232,7 @@ _AFTER_SUCCESS = (
     ),
     _about(lambda end: end.severe_finding),
     _about(lambda end: next(iter(end.findings.of_causes("MODEL_UNSAVED.due")), None)),
+    Step(lambda end: end.run.get("setup_step") == "saving", lambda _: SETUP_STEPS["saving"]),
     Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
     Step(lambda _: True, lambda _: _NOTHING),

@@ -26,12 +26,21 @@ def lines(snapshot: ClusterSnapshot, coverage: Coverage, width: int | None = Non
         widths.pop()
     table = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in (HEADER, *shown)] if shown else []
     # The operator gives up a machine if he does not see this mark, so no omitted column or row may hide it.
-    unsaved = [name for name, node in snapshot["nodes"].items() if "unsaved" in node.get("vitals", {})]
+    unsaved = unsaved_nodes(snapshot)
     if sum(NOT_SAVED in line for line in table) < len(unsaved):
         table += _layout.paragraphs([f"{NOT_SAVED}: {_text.one_line(', '.join(unsaved))}"], width)
     omitted = len(rows) - len(shown)
     are_ok = ", all ok" if all(row[2] == "ok" for row in rows if row not in shown) and len(shown) < MAX_NODES else ""
     return table + [f"{_text.pluralize(omitted, 'node')} not listed{are_ok}"] * bool(omitted)
+
+
+def unsaved_nodes(snapshot: ClusterSnapshot) -> list[str]:
+    """Return the nodes with a loop that is not saved."""
+    return [name for name, node in snapshot["nodes"].items() if _is_unsaved(node)]
+
+
+def _is_unsaved(node: NodeSummary) -> bool:
+    return "unsaved" in node or "unsaved" in node.get("vitals", {})
 
 
 def rows_by_node(snapshot: ClusterSnapshot, coverage: Coverage) -> dict[str, tuple[str, ...]]:
@@ -70,11 +79,11 @@ def _row(
     state = "skipped" if is_skipped and not is_missing else state_of(node) or state_if_connected
     vitals = node.get("vitals")
     if vitals is None:
-        return (_text.one_line(name), role, state, *"-----")
+        return (_text.one_line(name), role, state, "-", f"- ({NOT_SAVED})" if _is_unsaved(node) else "-", *"---")
     jobs, disk = vitals["jobs"], vitals["disk_percent"]
     job_kind = next(iter(jobs)) if len(jobs) == 1 and "other" not in jobs else "running"
     details = [_text.one_line("; ".join(vitals["loops"]))[:60]] if "loops" in vitals else []
-    if "unsaved" in vitals:
+    if _is_unsaved(node):
         details.append(NOT_SAVED)
     note = f" ({'; '.join(details)})" if details else ""
     return (

@@ -112,6 +112,8 @@ class RunState:
         # The models that the run copies to the leader. It is empty if there are none.
         self.model_fetch = t.cast(ModelFetch, (variables.get("__p2p_model_turn") or {}).get("fetch") or {})
         self.network_sources: list[str] = (variables.get("__p2p_model_turn") or {}).get("networks") or []
+        # For how long each node may copy its loops, or 0 without a limit.
+        self.saving_seconds: int = (variables.get("__p2p_model_turn") or {}).get("saving_seconds") or 0
         self.model_upload: FetchResult = variables.get("__p2p_models_uploaded") or {}
         self.limited_to: list[str] | None = variables.get(LIMITED_TO)
         self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}

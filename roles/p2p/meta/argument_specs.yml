@@ -254,7 +254,7 @@ argument_specs:
             directory is used.
         type: path
       p2p_networks_directory:
-        description: The folder on the controller that gets each training loop's best networks and metrics.
+        description: The folder on the controller that gets each training loop's best networks, and the files with which it continues.
         type: path
         default: ~/ringrift-networks
       p2p_lease_path:

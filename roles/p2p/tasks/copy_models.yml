@@ -2,13 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One node at a time, so that each copy is counted in the next one's check of the disk. No pause forbids reading.
+# The nodes take no turns, so that a slow one delays no other. No pause forbids reading.
 - name: Save the best networks on the controller
   ringrift.p2p.node_step:
     step: save_networks
   become: true
-  throttle: 1
-  timeout: "{{ __p2p_model_turn.timeout }}"
+  timeout: "{{ __p2p_model_turn.saving_timeout }}"
   ignore_unreachable: true
   ignore_errors: true  # the report has the reason
   register: __p2p_networks_saved

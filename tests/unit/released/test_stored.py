@@ -466,13 +466,9 @@ def test_an_unfinished_task_is_read(place):
 @pytest.mark.parametrize("sample", since("52661b40"), indirect=True)
 def test_a_series_of_saved_networks_is_continued(place):
     series = place / "networks/lambda-1/lane-1"
-    # A sample keeps no dates.
-    os.utime(series / "metrics.jsonl", (1799402399, 1799402399))
-    work = {"path": "/data/lane", "best_at": 1799402400.0, "metrics_at": 1799402399.0}
-    archive = Archive(f"{place}/networks", "lambda-1", work)
-    assert archive.described()["is_saved"]
-    archive.new_metrics.write_text('{"iteration": 1}\n{"iteration": 2}\n')
-    assert archive.series_for_new_metrics() == series
+    archive = Archive(f"{place}/networks", "lambda-1", {"path": "/data/lane"})
+    continued = archive.series_for(b'{"iteration": 1}\n{"iteration": 2}\n')
+    assert (continued.folder, list(continued.record["networks"])) == (series, ["best_20270108T100000Z.pth"])
 
 
 @pytest.mark.parametrize("sample", since("52661b40"), indirect=True)

@@ -3,17 +3,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs and checks beside RingRift's training loop, in the simulator."""
 
-import os
 import shutil
 from pathlib import Path
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _network_archive
+from ansible_collections.ringrift.p2p.plugins.action import observe
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _series
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring._schedule import COPY_VARIABLE
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _local_tailscale
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _model_transfer, _setup
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Training
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import PYTHON, Process
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.operating import at_work
+from ansible_collections.ringrift.p2p.tests.support.work_folder import WorkFolder
 
 CODE = "/root/ringrift/ai-service"
 LOOP = "minimal_alphazero_loop.py --work-dir data/lane --selfplay-budget 64"
@@ -27,6 +30,7 @@ class Scene:
         self.machine, self.archive = self.cluster.machines[name], self.cluster.folder / "networks"
         self.process = Process(self.machine, [PYTHON, *f"scripts/{words}".split()], unit=unit, directory=CODE)
         self.folder = Path(f"{self.cluster.folder}/{name}{CODE}/data/lane")
+        self.work = WorkFolder(self.folder, lambda: self.cluster.now)
         self.cluster.sleep(200)
 
     def play(self, words):
@@ -41,21 +45,22 @@ class Scene:
 
     def write(self, files):
         self.cluster.sleep(1800)
-        for name, text in files.items():
-            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.folder / name).write_text(text)
-            os.utime(self.folder / name, (self.cluster.now, self.cluster.now))
+        self.work.write(files)
 
-    def iterate(self, *rows):
-        stage = f'{{"iteration": {len(rows) + 1}, "stage": "evaluation_started"}}'
-        metrics = "".join(f"{row}\n" for row in rows)
-        self.write(
-            {"models/best.pth": rows[-1] if rows else "untrained", "metrics.jsonl": metrics, "progress.json": stage}
-        )
+    def iterate(self, *networks):
+        """Give the folder one promoted iteration for each network."""
+        self.cluster.sleep(1800)
+        self.work.begin()
+        for network in networks:
+            self.work.finish(network)
+
+    def stop(self):
+        with self.machine.entered():
+            self.process.exit(1)
 
     def saved(self):
         series = sorted(self.archive.glob("*/*-[0-9]"))
-        return {path.name: [best.read_text() for best in sorted(path.glob("*.pth"))] for path in series}
+        return {path.name: sorted(best.read_text() for best in path.glob("*.pth")) for path in series}
 
 
 def causes(run):
@@ -121,7 +126,7 @@ def test_only_the_scheduled_check_and_a_repair_save(scene):
     run = scene.play("stabilize")
     assert (run.report["result"]["status"], causes(run)) == ("done", [])
     assert scene.saved() == {"lane-1": ["a", "b"]}
-    assert (scene.archive / scene.name / "lane-1/metrics.jsonl").read_text() == "a\nb\n"
+    assert (scene.archive / scene.name / "lane-1/metrics.jsonl").read_text().count("\n") == 2
     assert not scene.play("stabilize").report["changes"]
 
 
@@ -137,7 +142,7 @@ def test_a_network_that_is_only_due_is_no_fault(scene):
 
 
 def test_a_recreated_folder_begins_a_series_and_each_keeps_its_last_networks(scene, monkeypatch):
-    monkeypatch.setattr(_network_archive, "KEPT_NETWORKS", 2)
+    monkeypatch.setattr(_series, "KEPT_NETWORKS", 2)
     for rows in ("a", "ab", "abc", "", "x", "xy"):
         scene.iterate(*rows)
         scene.check()
@@ -212,3 +217,122 @@ def test_a_rollback_leaves_the_code_under_a_service_between_two_starts(scene, mo
     monkeypatch.setattr(manager, "_show", lambda asked: pausing if asked == unit else show(asked))
     run = operator.type(undo)
     assert (run.report["result"]["status"], operator.on(commit)) == ("unfinished", [name]), operator.transcript()
+
+
+def screen(run):
+    return " ".join(" ".join(run.screen).split())
+
+
+def test_a_folder_that_no_check_has_seen_in_use_is_saved(scene):
+    scene.stop()
+    scene.iterate("a")
+    run = scene.check()
+    assert (causes(run), "NOT SAVED" in screen(run)) == (["MODEL_UNSAVED.due"], True)
+    assert scene.saved() == {"lane-1": ["a"]}
+    assert "NOT SAVED" not in screen(scene.check())
+
+
+def test_an_incomplete_set_is_reported_and_not_copied_again(scene):
+    scene.iterate("a")
+    (scene.folder / "iter_001.npz").unlink()
+    run = scene.play("stabilize")
+    assert causes(run) == ["MODEL_UNSAVED.lost"]
+    assert "NOT SAVED" in screen(scene.play("diagnose"))
+    assert "lacks iter_001.npz" in str(run.report["after"]["findings"])
+    assert not scene.play("stabilize").report["changes"]
+
+
+@pytest.mark.parametrize("is_copied", [True, False])
+def test_a_dead_machine_keeps_its_mark_and_its_last_set_is_named(scene, is_copied, monkeypatch):
+    scene.iterate("a")
+    scene.check()
+    scene.iterate("a", "b")
+    scene.check() if is_copied else scene.play("diagnose")
+    scene.machine.power_off()
+    check = observe.ActionModule.run
+
+    def check_unless_dead(action, tmp=None, task_vars=None):
+        is_dead = task_vars["inventory_hostname"] == scene.name
+        return {"unreachable": True, "msg": "Connection timed out"} if is_dead else check(action, tmp, task_vars)
+
+    monkeypatch.setattr(observe.ActionModule, "run", check_unless_dead)
+    monkeypatch.setattr(_local_tailscale, "read", lambda _entries: _local_tailscale.ControllerTailscale())
+    scene.cluster.sleep(3600)
+    for words in ("diagnose", "diagnose", f"stabilize -e p2p_gone={scene.name}"):
+        run = scene.play(words)
+        assert not run.report["run"]["failed"], run.report["problems"]
+        assert f"lane-1/continue: iteration {1 + is_copied}, " in screen(run)
+        assert ("NOT SAVED" in screen(run)) is not is_copied
+        assert ("unsaved" in run.report["after"]["nodes"].get(scene.name, {})) is (
+            not is_copied and words == "diagnose"
+        )
+
+
+@pytest.mark.parametrize("has_room", [True, False])
+def test_the_removal_saves_before_it_ends_the_schedule(scene, has_room):
+    scene.iterate("a")
+    with pytest.MonkeyPatch.context() as patch:
+        free = 9 * 10**11 if has_room else 10**9
+        patch.setattr(
+            shutil, "disk_usage", lambda _path: (10**12, 10**11, 9 * 10**11 if scene.cluster.current else free)
+        )
+        run = scene.play("uninstall")
+    assert scene.saved() == ({"lane-1": ["a"]} if has_room else {})
+    assert (run.report["result"]["status"] == "done") is has_room
+    assert ("The scheduled check stays" in screen(run)) is not has_room
+
+
+def test_next_offers_a_schedule_while_a_loop_runs(scene, monkeypatch):
+    assert "schedule.yml" in scene.play("diagnose").report["next"]["command"]
+    monkeypatch.setattr(_setup, "is_scheduled", lambda: True)
+    assert "schedule.yml" not in str(scene.play("diagnose").report["next"])
+
+
+def test_a_slow_node_leaves_the_others_their_time(scene, monkeypatch):
+    other, step = Scene(scene.operator, scene.operator.workers[1]), _model_transfer._step
+    delays = [900]
+
+    def slow_step(machine, check_mode=False, **arguments):
+        if delays:
+            scene.cluster.sleep(delays.pop())
+        return step(machine, check_mode, **arguments)
+
+    scene.iterate("a")
+    other.iterate("b")
+    monkeypatch.setattr(_model_transfer, "_step", slow_step)
+    scene.check()
+    assert [len(list(scene.archive.glob(f"{one.name}/*/continue"))) for one in (scene, other)] == [0, 1]
+
+
+def test_a_loop_that_vanishes_with_its_folder_alerts(scene):
+    scene.iterate("a")
+    scene.check()
+    scene.stop()
+    shutil.rmtree(scene.folder)
+    for _check in range(2):
+        run = scene.check()
+        assert causes(run) == ["TRAINING_LOOP.ended"]
+        assert "lane-1/continue: iteration 1" in screen(run)
+    scene.cluster.sleep(86400)
+    assert not causes(scene.check())
+
+
+def test_a_failed_export_is_quoted_until_an_iteration_finishes(scene):
+    scene.iterate()
+    scene.check()
+    scene.work.skip(1, "export", "Export JSONL to NPZ failed")
+    assert "iteration 1 in its export: Export JSONL to NPZ failed" in screen(scene.check())
+    scene.work.finish("a")
+    assert causes(scene.check()) == ["MODEL_UNSAVED.due"]
+
+
+@pytest.mark.parametrize("has_loop", [True, False])
+def test_core_abbrev_stays_under_a_loop(scene, has_loop):
+    if not has_loop:
+        scene.stop()
+    scene.machine.abbrev = "12"
+    with scene.machine.entered():
+        scene.machine.service.stop()
+    scene.cluster.sleep(600)
+    scene.play("stabilize")
+    assert (scene.machine.abbrev == "12") is has_loop

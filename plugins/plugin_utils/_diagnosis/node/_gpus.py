@@ -27,6 +27,8 @@ IDLE_MIB = 100
 IDLE_UTILIZATION = 8
 # A job that fails at its start has ended within this many seconds.
 LASTING_JOB_SECONDS = 60.0
+# A service has loaded its network this long after its start.
+LOADING_SECONDS = 180.0
 
 
 class DriverError(t.NamedTuple):
@@ -80,13 +82,24 @@ def are_unused(observation: Observation, host: Host) -> bool:
 
 def is_unused(gpu: Gpu) -> bool:
     """Return whether a GPU is known to compute nothing at the moment. Memory that a process holds is no work."""
-    holds_nothing = gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB
-    return holds_nothing or (gpu["utilization"] is not None and gpu["utilization"] <= IDLE_UTILIZATION)
+    return _holds_nothing(gpu) or (gpu["utilization"] is not None and gpu["utilization"] <= IDLE_UTILIZATION)
+
+
+def _holds_nothing(gpu: Gpu) -> bool:
+    return gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB
+
+
+def is_missed_by_services(observation: Observation) -> bool:
+    """Return whether the node has GPUs, but its services hold none of their memory, although they have had the time."""
+    gpus = observation["gpus"]["found"] if observation["gpus"] else []
+    starts = [service["started_at"] or 0.0 for service in observation["services"] if service["pid"]]
+    has_loaded = observation["time"] - max(starts, default=0.0) >= LOADING_SECONDS
+    return bool(gpus) and has_loaded and all(map(_holds_nothing, gpus))
 
 
 def has_no_lasting_job(observation: Observation) -> bool:
     """Return whether the node is known to run no job, other than those that have only just started."""
-    if _services.compute(observation):
+    if _services.compute(observation) and not is_missed_by_services(observation):
         return False
     counts = observation["jobs"].values()
     young = sum(observation["time"] - job["started_at"] < LASTING_JOB_SECONDS for job in observation["job_times"])

@@ -1,20 +1,24 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Judge each training loop by its progress, and report a best network that the controller lacks. Pure.
+"""Evaluate each training loop by its finished iterations, and report what the controller lacks of it. Pure.
 
 The age of the loop's own report of its stage says nothing, because a healthy evaluation can take half a day.
 """
 
 import typing as t
 
-from ....module_utils._observation.schema import TrainingService
+from ....module_utils._observation.schema import TrainingService, WorkFolder
 from ..._base import _text
+from ..._facts import _services
 from ..._findings import _findings
-from ..._findings._catalogue import Cause
+from ..._findings._advice import ObstacleName
+from ..._findings._catalogue import CAUSES, Cause
 from ..._findings._findings import Finding
-from .._activity import Loop
+from .._activity import Loop, unsaved_paths
 from .._view import ClusterView, NodeView, for_each_node
+from ..node import _gpus, _machine
+from ._loop_history import is_recent
 
 #: A training loop hangs if it has saved neither a game nor an iteration for this long.
 STALL_SECONDS = 14400.0  # TRAINING_LOOP.stalled
@@ -24,95 +28,141 @@ MAX_RESTARTS = 3  # TRAINING_LOOP.restarting
 COPY_SECONDS = 1500.0  # MODEL_UNSAVED.failing
 # A process that has stayed up for this long has recovered.
 RECOVERED_SECONDS = 3600.0
-# A unit also restarts a loop that has finished its iterations, within this many seconds.
-RESTART_SECONDS = 150.0
-# The end of a loop without a unit is reported for this long.
-ENDED_SECONDS = 86400.0
-FINISHED_STAGE, SKIPPED_RESULT = "complete", "exec-condition"
+SKIPPED_RESULT = "exec-condition"
+# A failure in one of these stages repeats itself. One in a check of the result may be chance.
+FATAL_STAGES = ("export", "training")
 
 
-def updated(view: ClusterView) -> dict[str, list[Loop]]:
-    """Return each node's loops. A node that could not be checked keeps its earlier ones."""
-    result = {name: loops for name, loops in view.earlier["loops"].items() if name in view.members}
-    for name, node in view.observed.items():
-        if "services" not in node["errors"]:
-            earlier = result.get(name, [])
-            result[name] = [_tracked(service, earlier, node["time"]) for service in _loops(node["services"])]
-    return {name: loops for name, loops in result.items() if loops}
-
-
-def _loops(services: t.Iterable[TrainingService]) -> list[TrainingService]:
-    return [service for service in services if service["role"] == "loop"]
-
-
-def _tracked(service: TrainingService, known: t.Sequence[Loop], now: float) -> Loop:
-    work, unit = service["work"], service["unit"]
-    same = (loop for loop in known if (unit and loop["unit"] == unit) or (work and loop["path"] == work["path"]))
-    earlier, metrics_at = next(same, None), work["metrics_at"] if work else None
-    restarts = service["restarts"]
-    if earlier:
-        is_new = abs((service["started_at"] or 0.0) - (earlier["started_at"] or 0.0)) > 5 and service["pid"]
-        is_waiting = service["is_active"] and not (service["pid"] or unit)
-        restarts = max(restarts - earlier["unit_restarts"], int(bool(is_new or is_waiting)))
-    if earlier and earlier["metrics_at"] in (None, metrics_at):
-        restarts += earlier["restarts"]
-    elif metrics_at and (service["started_at"] or now) - metrics_at < RESTART_SECONDS:
-        restarts = 0
-    copied_at = work["copied_at"] if work else None
-    since = earlier["unsaved_since"] if earlier and earlier["copied_at"] == copied_at else None
-    return Loop(
-        path=work["path"] if work else "",
-        metrics_path=work["metrics_path"] if work else "",
-        unit=unit,
-        started_at=service["started_at"],
-        ran_at=now if service["pid"] or service["is_active"] else earlier["ran_at"] if earlier else None,
-        metrics_at=metrics_at,
-        unit_restarts=service["restarts"],
-        restarts=restarts,
-        copied_at=copied_at,
-        unsaved_since=since or now if work and work["best_at"] is not None and not work["is_saved"] else None,
-    )
+class _Problem(t.NamedTuple):
+    cause: Cause
+    # The rest of a sentence about the loop.
+    text: str
+    obstacle: ObstacleName | None = None
 
 
 @for_each_node
 def find(node: NodeView) -> t.Iterator[Finding]:
-    """Report each loop that makes no progress, and each best network that is not saved."""
-    now = node.observation["time"]
-    for service, loop in zip(_loops(node.observation["services"]), node.view.activity["loops"].get(node.name, ())):
-        work, name = service["work"], service["unit"] or loop["path"]
-        if problem := _problem(service, loop, now):
-            cause, text = problem
-            words = ["systemctl", "status", name] if service["unit"] else ["ls", "-lt", name]
-            evidence = [f"{name} {text}", *service["last_lines"]]
-            yield _findings.make(cause, node.name, evidence, first=_findings.command_on_node(words, "reads"))
-        if work and loop["unsaved_since"]:
-            age = now - loop["unsaved_since"]
-            evidence = [f"the controller has lacked the latest of {work['path']} for {_text.format_duration(age)}"]
-            evidence += [f"the last copy failed: {work['copy_error']}"] if work["copy_error"] else []
-            is_failing = age >= COPY_SECONDS
-            evidence = evidence if is_failing else [work["path"], *evidence[1:]]
-            yield _findings.make("MODEL_UNSAVED.failing" if is_failing else "MODEL_UNSAVED.due", node.name, evidence)
+    """Report each loop that makes no progress, and each one that is not saved."""
+    now, loops = node.observation["time"], node.view.activity["loops"].get(node.name, ())
+    for service, loop in zip(_services.loops(node.observation), loops):
+        name = service["unit"] or loop["path"]
+        words = ["systemctl", "status", name] if service["unit"] else ["ls", "-lt", name]
+        first = _findings.command_on_node(words, "reads")
+        for cause, text, obstacle in _problems(node, service, loop):
+            finding = _findings.make(cause, node.name, [f"{name} {text}", *service["last_lines"]], first=first)
+            yield _findings.with_obstacle(finding, obstacle) if obstacle else finding
+        if service["work"]:
+            yield from _unsaved(node.name, service["work"], loop, now)
+            yield from _full_volume(node, service["work"]) if service["pid"] or service["is_enabled"] else ()
+    for loop in (loop for loop in loops if loop["gone_at"]):
+        evidence = [f"{loop['path']} is gone, after iteration {loop['finished']}"]
+        if is_recent(loop["ran_at"], now):
+            first = _findings.command_on_node(["df", "-h"], "reads")
+            yield _findings.make("TRAINING_LOOP.ended", node.name, [f"its work folder {evidence[0]}"], first=first)
+        if not loop["is_saved"]:
+            yield _findings.make("MODEL_UNSAVED.lost", node.name, evidence)
 
 
-def _problem(service: TrainingService, loop: Loop, now: float) -> tuple[Cause, str] | None:
-    """Return why a loop makes no progress, and the rest of a sentence about it."""
+def with_warning(finding: Finding, view: ClusterView) -> Finding:
+    """Return the finding with a warning, if its advice would give up a machine whose loop is not saved."""
+    paths = unsaved_paths(view.activity, finding["node"] or "")
+    if not (paths and (CAUSES[finding["cause_name"]].ends_machine or finding.get("obstacle") == "no_torch_build")):
+        return finding
+    warning = f"NOT SAVED: the latest of {_text.join_names(paths, 3)} is only on this machine, and is lost with it."
+    return {**finding, "remedy": f"{warning} {finding['remedy']}"}
+
+
+def _unsaved(name: str, work: WorkFolder, loop: Loop, now: float) -> t.Iterator[Finding]:
+    if work["lacks"]:
+        evidence = [f"the loop can't continue from {work['path']}, which lacks {_text.join_names(work['lacks'], 5)}"]
+        yield _findings.with_obstacle(_findings.make("MODEL_UNSAVED.lost", name, evidence), "set_is_incomplete")
+    elif loop["unsaved_since"]:
+        age = now - loop["unsaved_since"]
+        errors = [f"the last copy failed: {work['copy_error']}"] if work["copy_error"] else []
+        if age < COPY_SECONDS:
+            yield _findings.make("MODEL_UNSAVED.due", name, [work["path"], *errors])
+        else:
+            overdue = f"the controller has lacked the latest of {work['path']} for {_text.format_duration(age)}"
+            yield _findings.make("MODEL_UNSAVED.failing", name, [overdue, *errors])
+
+
+def _full_volume(node: NodeView, work: WorkFolder) -> t.Iterator[Finding]:
+    """Report a work folder's own volume. `DISK_LOW.full` would keep runs from starting the orchestrator."""
+    used, checkouts = work["disk_percent"] or 0.0, node.observation["disk"]["used_percent"] or 0.0
+    if _machine.disk_cause(used, node.view.settings["p2p_disk_limit_percent"]) and abs(used - checkouts) > 0.1:
+        first = _findings.command_on_node(["du", "-xh", "-t", "100M", work["path"]], "reads")
+        finding = _findings.make("DISK_LOW.almost_full", node.name, [f"{work['path']}: {used:.1f} % used"], first=first)
+        finding = _findings.with_obstacle(finding, "loop_volume")
+        finding["summary"] = "The training loop's disk is almost full"
+        yield {**finding, "severity": "high"} if used >= _machine.DISK_FULL_PERCENT else finding
+
+
+def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterator[_Problem]:
+    now, work = node.observation["time"], service["work"]
+    is_running = _services.is_running(service)
+    is_in_use = is_running or is_recent(loop["ran_at"], now) or is_recent(work["game_at"] if work else None, now)
+    state = _standstill(service, loop, now) if is_running else _end(service, loop, now)
+    discard = _discard(loop) if is_in_use or state else None
+    if state and discard and state.cause != "TRAINING_LOOP.switched_off":
+        yield state._replace(text=f"{state.text}. It {discard.text}")
+    elif problem := state or discard:
+        yield problem
+    elif service["pid"] and _gpus.is_missed_by_services(node.observation):
+        yield _Problem("TRAINING_LOOP.stalled", "holds no GPU memory", "loop_without_gpu")
+    if is_in_use and is_recent(loop["reset_at"], now):
+        text = f"has started again, and has gone back from iteration {loop['reset_from']} to {loop['finished']}"
+        yield _Problem("TRAINING_LOOP.ended", text)
+
+
+def _discard(loop: Loop) -> _Problem | None:
+    """Return the iterations that a loop has given up since its last finished one."""
+    if not (last := loop["discarded"]):
+        return None
+    count = last["iteration"] - loop["finished"]
+    text = f"has given up iteration {last['iteration']} in its {last['stage']}: {last['error']}"
+    text += f" ({count} in a row)" if count > 1 else ""
+    is_severe = count > 1 or last["stage"] in FATAL_STAGES
+    return _Problem("TRAINING_LOOP.stalled", text, "iterations_fail" if is_severe else "iteration_rejected")
+
+
+def _standstill(service: TrainingService, loop: Loop, now: float) -> _Problem | None:
+    """Return why a running loop does not advance."""
     work, started_at = service["work"], service["started_at"]
-    if service["pid"] or service["is_active"]:
-        keeps_restarting = loop["restarts"] >= MAX_RESTARTS
-        if keeps_restarting and now - (started_at or now) < RECOVERED_SECONDS:
-            return "TRAINING_LOOP.restarting", f"has started {loop['restarts']} more times without ending an iteration"
-        saves = (work["game_at"], work["metrics_at"]) if work else ()
-        quiet = now - max(filter(None, [*saves, None if keeps_restarting else started_at]), default=started_at or now)
-        if started_at and quiet >= STALL_SECONDS:
-            return "TRAINING_LOOP.stalled", f"has saved no game and no iteration for {_text.format_duration(quiet)}"
-        return None
-    is_expected = service["is_enabled"] if service["unit"] else now - (loop["ran_at"] or 0.0) < ENDED_SECONDS
-    if not is_expected:
-        return None
-    if service["result"] == SKIPPED_RESULT:
-        return "TRAINING_LOOP.switched_off", "was skipped by its condition"
-    # The loop also exits with 0 after a failed training.
-    if work and work["stage"] == FINISHED_STAGE and service["result"] in (None, "success"):
-        return "TRAINING_LOOP.finished", f"has ended after iteration {work['iteration']}"
+    keeps_restarting = loop["restarts"] >= MAX_RESTARTS
+    if keeps_restarting and now - (started_at or now) < RECOVERED_SECONDS:
+        return _restarting(loop)
+    saves = (work["game_at"], work["metrics_at"]) if work else ()
+    quiet = now - max(filter(None, [*saves, None if keeps_restarting else started_at]), default=started_at or now)
+    if started_at and quiet >= STALL_SECONDS:
+        return _Problem(
+            "TRAINING_LOOP.stalled", f"has saved no game and no iteration for {_text.format_duration(quiet)}"
+        )
+    return None
+
+
+def _restarting(loop: Loop) -> _Problem:
+    return _Problem(
+        "TRAINING_LOOP.restarting", f"has started {loop['restarts']} more times without ending an iteration"
+    )
+
+
+def _end(service: TrainingService, loop: Loop, now: float) -> _Problem | None:
+    """Return why a loop does not run, unless nothing suggests that it should."""
+    work, has_run = service["work"], is_recent(loop["ran_at"], now)
+    has_unit = service["unit"] and (service["is_enabled"] or service["is_active"])
     stage = f", and its last stage was {work['stage']}" if work and work["stage"] else ""
-    return "TRAINING_LOOP.stopped" if service["unit"] else "TRAINING_LOOP.ended", f"does not run{stage}"
+    if service["result"] == SKIPPED_RESULT:
+        cause: Cause = "TRAINING_LOOP.ended" if has_run else "TRAINING_LOOP.switched_off"
+        return _Problem(cause, "was skipped by its condition") if has_unit or has_run else None
+    if work and _services.has_finished(service):
+        is_news = has_unit or (not service["unit"] and is_recent(work["metrics_at"], now))
+        return _Problem("TRAINING_LOOP.finished", f"has ended after iteration {work['iteration']}") if is_news else None
+    if service["is_active"] and loop["restarts"] >= MAX_RESTARTS:
+        return _restarting(loop)
+    if has_unit:
+        return _Problem(
+            "TRAINING_LOOP.stopped", f"{'fails to start' if service['is_active'] else 'does not run'}{stage}"
+        )
+    # The operator has disabled and stopped the unit, unless the loop shows a failure. It also exits with 0 after one.
+    is_intended = service["unit"] and service["result"] == "success" and not loop["discarded"]
+    return _Problem("TRAINING_LOOP.ended", f"does not run{stage}") if has_run and not is_intended else None

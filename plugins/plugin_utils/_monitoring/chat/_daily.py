@@ -8,7 +8,7 @@ import typing as t
 
 from ..._base import _text
 from ..._records._types import ClusterSnapshot
-from ..._report import _resolution
+from ..._report import _node_table, _resolution
 from ..._report.record import _durations, _gaps, _hours, _last_day
 from ..._report.record._hours import format_hours
 from ..._report.record._record import DAY, Check
@@ -42,7 +42,7 @@ def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequenc
     # A problem that the last check has found may still last.
     over = (episode for episode in episodes if episode.checks[-1] is not checks[-1])
     brief = _brief([episode for episode in over if not episode.has_lasted], snapshot)
-    unsaved = [name for name, node in snapshot["nodes"].items() if "unsaved" in node.get("vitals", {})]
+    unsaved = _node_table.unsaved_nodes(snapshot)
     brief += [f"Not saved yet: the latest network or metrics of the loop on {names(unsaved)}."] if unsaved else []
     account = [_markup.prose(line, LINE_LENGTH) for line in (*_account(checks), *_alerted(episodes, checks), *brief)]
     watched = [episode for episode in episodes if episode.has_lasted and _is_medium_cause(episode)]

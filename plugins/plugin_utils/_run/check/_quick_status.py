@@ -8,7 +8,7 @@ import typing as t
 from ....module_utils._cluster.view import View
 from ..._base import _providers
 from ..._base._task_results import ObserveResult
-from ..._diagnosis import _cluster_state, _mac_commands
+from ..._diagnosis import _activity, _cluster_state, _mac_commands
 from ..._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
 from ..._diagnosis.node import _gpus, _vitals
 from ..._facts import _failure_detector, _status
@@ -45,6 +45,9 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
             node["vitals"] = _vitals.of(observation)
         elif reported["answers"]:
             node["responds"] = True
+        is_checked = observation and "services" not in observation["errors"]
+        if not is_checked and (unsaved := _activity.unsaved_paths(setup["activity"], name)):
+            node["unsaved"] = unsaved
         if observation and (gpus := _gpus.count(observation, cluster["hosts"][name])):
             node["gpus"] = gpus
     spare = _status.spare_voters(state, setup["voters"], statuses)

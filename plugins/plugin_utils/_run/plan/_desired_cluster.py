@@ -112,6 +112,11 @@ def _complete_new_entries(survey: Survey, plan: ClusterPlan, settings_of: Settin
 
 def _code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdate | None:
     """Return the update of a node's checkout, or the repair that lets a worker get work."""
+    change = _any_code_change(survey, name, settings)
+    return None if change and _services.renames_commit(survey.observations[name], change["id_length"]) else change
+
+
+def _any_code_change(survey: Survey, name: str, settings: NodeSettings) -> CodeUpdate | None:
     inputs, node = survey.inputs, survey.observations[name]
     if survey.traits.updates:
         preview = inputs.observed[name].get("update_preview")

@@ -104,7 +104,9 @@ def steps_for_kept(name: str, observation: Observation, request: Request) -> lis
             if work["metrics_at"] and work["iteration"] != 1
             else "It is in its first iteration"
         )
-        lines.append(f"{last}, and a restart on new code discards the current one.")
+        lines.append(
+            f"{last}, and a restart on new code discards the current one. Stop it only once the next one has begun."
+        )
     commit, units = (
         _request.short(observation["orchestrator"]["revision"] or ""),
         [item["unit"] or "" for item in services],

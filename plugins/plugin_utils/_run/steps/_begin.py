@@ -19,6 +19,7 @@ from ..._report import _history, _report_files, _reports_directory, _unfinished_
 from .._state import RunState
 from ..check import _probe_plan
 from ..request import _inputs, _invocation, _stated_request, _task_context, _variable_files
+from ..work import _saved_sets
 
 
 class Begin(_task_context.RunAction):
@@ -62,7 +63,9 @@ class Begin(_task_context.RunAction):
             "seen_lately": _inputs.recently_seen(report, now.timestamp(), settings["p2p_lost_after"]),
             "lost_long": _inputs.long_unreachable(report, now.timestamp(), settings["p2p_lost_after"]),
             "copy_seconds": 0 if _schedule_trial.is_running() else _schedule.copy_seconds(os.environ),
-            "activity": _history.parse(report)["activity"],
+            "activity": _saved_sets.with_later_copies(
+                _history.parse(report)["activity"], settings["p2p_networks_directory"]
+            ),
             "run": {
                 "id": run_id,
                 "started": now.strftime("%Y-%m-%dT%H:%M:%SZ"),

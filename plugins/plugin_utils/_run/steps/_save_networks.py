@@ -1,13 +1,14 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Copy the best network and the metrics of a node's training loops to the controller."""
+"""Copy what a node's training loops need to continue to the controller."""
+
+import time
 
 from ansible.plugins.action import ActionBase
 
 from ....module_utils._node.changes import Change, with_kinds
 from ....module_utils._observation.schema import WorkFolder
-from ....module_utils._ringrift.layout import BEST_NETWORK
 from ..._base._module_action import ActionResult, Variables
 from ..._base._network_archive import Archive
 from ..._base._task_results import ModelCopy
@@ -16,7 +17,11 @@ from .._state import RunState
 from ..calls._node_action import module_caller
 from ..request import _task_context
 from ..work import _model_copies, _model_transfer
-from ..work._model_transfer import CONTROLLER, Machine, TransferFailed
+from ..work._loop_copy import LoopCopy
+from ..work._model_transfer import Machine, TransferFailed
+
+# A run without a deadline waits this long for the copy of another one.
+LOCK_SECONDS = 900.0
 
 
 class SaveNetworks(ActionBase):
@@ -26,40 +31,40 @@ class SaveNetworks(ActionBase):
         super().run(tmp, task_vars)
         variables = task_vars or {}
         state, name = RunState.load(variables), variables["inventory_hostname"]
-        node = _model_transfer.node(module_caller(self, variables), _model_copies.deadline(state))
-        observation = state.node(name).final_check.get("observation") or state.node(name).first_check["observation"]
-        copies = []
-        for work in _services.unsaved(observation):
+        observation, seconds = _model_copies.last_observation(state, name), state.saving_seconds
+        end, due, copies = time.time() + seconds, _services.due_for_copy(observation), []
+        revision = observation["orchestrator"]["revision"] or ""
+        for index, work in enumerate(due):
             archive = Archive(state.setup["settings"]["p2p_networks_directory"], name, work)
-            path, modified = f"{work['path']}/{BEST_NETWORK}", work["best_at"] or 0.0
-            item = ModelCopy(node=name, path=path, modified=modified, copy=str(archive.folder), error="")
-            _task_context.display.display(f"  [{name}] saving {path}")
+            # Each folder gets its share of the time that is left.
+            deadline = time.time() + (end - time.time()) / (len(due) - index) if seconds else None
+            node = _model_transfer.node(module_caller(self, variables), deadline)
+            uses_checkout = any(service["work"] == work for service in _services.holding_code(observation))
+            item = ModelCopy(node=name, path=work["path"], modified=0.0, copy=str(archive.folder), error="")
+            _task_context.display.display(f"  [{name}] saving {work['path']}")
             try:
-                copies.append(item if self._task.check_mode else {**item, "copy": save(node, work, archive)})
+                if not self._task.check_mode:
+                    item["copy"] = _save(node, work, archive, revision if uses_checkout else "", deadline)
             except (TransferFailed, OSError) as error:
                 archive.record_failure(str(error))
-                copies.append({**item, "error": str(error)})
+                item["error"] = str(error)
+            copies.append(item)
         done = [
-            Change(f"saved {item['path']} to {item['copy']}", "model_copied") for item in copies if not item["error"]
+            Change(f"copied {item['path']} to {item['copy']}", "model_copied") for item in copies if not item["error"]
         ]
         for line in _model_copies.log_lines(copies) if state.only_diagnoses else ():
             _task_context.display.display(line)
         return {**with_kinds({"changed": bool(done), "done": done}), "copies": copies}
 
 
-def save(node: Machine, work: WorkFolder, archive: Archive) -> str:
-    """Return the path of the verified copy of the best network. Raises TransferFailed and OSError."""
-    archive.folder.mkdir(parents=True, exist_ok=True)
-    # The metrics decide the series, but only join it after the network, because they mark the folder as saved.
-    archive.new_metrics.unlink(missing_ok=True)
-    if work["metrics_at"] is not None:
-        _model_transfer.copy(
-            node, work["metrics_path"], work["metrics_at"], CONTROLLER, str(archive.new_metrics), False
-        )
-    else:
-        archive.new_metrics.touch()
-    series = archive.series_for_new_metrics()
-    copy = str(series / archive.best_name)
-    _model_transfer.copy(node, f"{work['path']}/{BEST_NETWORK}", work["best_at"] or 0.0, CONTROLLER, copy, False)
-    archive.complete(series)
-    return copy
+def _save(node: Machine, work: WorkFolder, archive: Archive, revision: str, deadline: float | None) -> str:
+    """Wait for any other run, and return the folder of the series. Raises TransferFailed and OSError."""
+    limit = deadline or time.time() + LOCK_SECONDS
+    while True:
+        try:
+            with archive.locked():
+                return str(LoopCopy(node, work, archive, revision).run().folder)
+        except BlockingIOError:
+            if time.time() >= limit:
+                raise TransferFailed("another run is still copying from this node") from None
+            time.sleep(1)

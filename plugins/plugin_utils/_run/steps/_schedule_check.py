@@ -9,9 +9,15 @@ import sys
 
 from ansible.errors import AnsibleActionFail
 
+from ....module_utils._ringrift.layout import WEBHOOK_URL_FILE
 from ..._base._module_action import ActionResult, Variables
 from ..._monitoring import _schedule, _schedule_trial, _schedulers, _webhook
 from ..request import _command_line, _invocation, _task_context
+
+NO_CHAT = (
+    "The check saves the training loops, but nobody will be told of a problem. For alerts, save the URL of your chat's "
+    f"webhook in {WEBHOOK_URL_FILE}, and run this again."
+)
 
 
 class ScheduleCheck(_task_context.RunAction):
@@ -30,11 +36,13 @@ class ScheduleCheck(_task_context.RunAction):
             environment=os.environ,
         )
         try:
-            adds_notify = bool(interval) and _schedule.needs_notify_option(task_vars, _command_line.typed_variables())
-            if adds_notify:
+            has_file = os.path.lexists(os.path.expanduser(WEBHOOK_URL_FILE))
+            alerting = _schedule.alerting(task_vars, _command_line.typed_variables(), has_file) if interval else None
+            if alerting == "file":
                 _webhook.url_from_file()
             minutes = _schedule.interval_minutes(controller, interval)
-            return self._install(controller, _schedule.command(controller, adds_notify, minutes), minutes)
+            result = self._install(controller, _schedule.command(controller, alerting == "file", minutes), minutes)
+            return {**result, "lines": [*result["lines"], NO_CHAT]} if alerting == "nobody" else result
         except (OSError, ValueError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
 

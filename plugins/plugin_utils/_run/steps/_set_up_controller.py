@@ -15,7 +15,7 @@ from ..mac import _agent_setup, _mac_files
 from ..plan import _removal
 from ..request import _inputs, _task_context
 from ..resume import _fulfilment
-from ..work import _finalize, _setup
+from ..work import _finalize, _model_copies, _setup
 
 
 class SetUpController(_task_context.RunAction):
@@ -65,6 +65,8 @@ class SetUpController(_task_context.RunAction):
         if not set(task_vars["groups"]["p2p"]) <= set(gone):
             notes.append("The scheduled check stays until a run without -l finds the collection on no node.")
             return {"changed": False, "notes": notes}
+        if _model_copies.problems(state):
+            return {"changed": False, "notes": [*notes, "The scheduled check stays, because a copy has failed."]}
         result = module_caller(self, task_vars)("run_step", {"step": "unschedule"}, self._task.check_mode)
         if result.get("failed"):
             raise AnsibleActionFail(f"The scheduled check could not be removed: {result.get('msg')}")

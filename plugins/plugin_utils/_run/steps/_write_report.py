@@ -33,7 +33,7 @@ from ..plan import _rollback, _update_check, _update_runs, _waves
 from ..request import _command_line, _inputs, _invocation, _stated_request, _task_context
 from ..resume import _fulfilment, _later_runs, _long_wait
 from ..resume._task_memory import TaskMemory
-from ..work import _finalize, _model_copies, _preparation, _second_pass, _soak
+from ..work import _finalize, _model_copies, _preparation, _saved_sets, _second_pass, _setup, _soak
 
 
 class WriteReport(_task_context.ControllerAction):
@@ -150,12 +150,13 @@ class WriteReport(_task_context.ControllerAction):
     def _add_request(self, run: ReportedRun, state: RunState, task_vars: Variables) -> None:
         """Add the parts of the request that only some runs have."""
         settings, folder = state.setup["settings"], _command_line.playbook_folder()
-        if setup_step := state.controller_setup.get("setup_step"):
+        if setup_step := _setup.step_for_loops(state) or state.controller_setup.get("setup_step"):
             run["setup_step"] = setup_step
         run["notes"] = [
             *_fulfilment.notes(state),
             *map(_command_line.respelled, _fulfilment.update_notes(state)),
             *_model_copies.notes(state),
+            *_saved_sets.notes(state),
             *_mac_outcome.notes(state),
             *state.controller_setup.get("notes", ()),
         ]

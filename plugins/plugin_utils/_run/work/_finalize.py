@@ -251,6 +251,8 @@ def failures(state: RunState) -> list[str]:
     messages += [_changes.failure_reason(result) for result in on_controller if result.get("failed")]
     if state.health_wait.get("reached") is False:
         messages.append(f"the cluster did not become healthy in time: {state.health_wait.get('reason')}")
+    # After a removal, the operator gives up the machines.
+    messages += _model_copies.problems(state) if state.request.traits.uninstalls else []
     return messages + _mac_outcome.failures(state)
 
 

@@ -1,22 +1,28 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Name the copies of missing models, and describe what a run has copied. Pure."""
+"""Name the copies of missing models, and describe what a run has copied."""
 
 import datetime
 import os
 import re
 import shlex
+import time
 import typing as t
 
 from ....module_utils._cluster.view import epoch_seconds
 from ....module_utils._node.changes import Change
 from ....module_utils._node.model_files import COPY_PREFIX
+from ....module_utils._observation.schema import Observation
 from ....module_utils._ringrift.layout import CANDIDATE, CANDIDATE_PREFIX
 from ..._base import _changes, _text
 from ..._base._task_results import FetchResult, ModelCopy
+from ..._facts import _services
 from ..._records._run_types import RunPlan
 from .._state import RunState
+
+# A part that is under way at the deadline may still arrive for this long.
+GRACE_SECONDS = 30
 
 
 def deadline(state: RunState) -> float | None:
@@ -25,12 +31,18 @@ def deadline(state: RunState) -> float | None:
     return (epoch_seconds(state.setup["run"]["started"]) or 0.0) + seconds if seconds else None
 
 
+def last_observation(state: RunState, name: str) -> Observation:
+    """Return the newest observation of a node that a check of this run has reached."""
+    return state.node(name).final_check.get("observation") or state.node(name).first_check["observation"]
+
+
 def unsaved_nodes(state: RunState, run_plan: RunPlan) -> list[str]:
-    """Return the nodes whose best networks the run saves. A plain diagnosis and a run with tags save none."""
+    """Return the nodes whose loops the run saves. A plain diagnosis, a rollback and a run with tags save none."""
     is_excluded = not deadline(state) if state.only_diagnoses else state.setup["settings"].get("p2p_tags") is not None
-    if is_excluded or state.rolls_back or state.only_restarts_macs:
+    if is_excluded or state.request.traits.undoes_runs or state.only_restarts_macs:
         return []
-    return [name for name, node in run_plan["before"]["nodes"].items() if "unsaved" in node.get("vitals", {})]
+    unsaved = [name for name, node in run_plan["before"]["nodes"].items() if "unsaved" in node.get("vitals", {})]
+    return [name for name in unsaved if _services.due_for_copy(last_observation(state, name))]
 
 
 def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
@@ -41,8 +53,13 @@ def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
     fetch, networks = run_plan.get("model_fetch"), unsaved_nodes(state, run_plan)
     if is_blocked or not (fetch or networks):
         return {}
+    end = deadline(state)
+    # The loops leave half of the time to any models.
+    seconds = max(1, round((end - time.time()) / (2 if fetch else 1))) if end else 0
     return {
         "networks": networks,
+        "saving_seconds": seconds,
+        "saving_timeout": seconds and seconds + GRACE_SECONDS,
         "sources": list(fetch["models"]) if fetch else [],
         "timeout": state.setup["copy_seconds"] if state.only_diagnoses else 0,
         "checks_again": not (state.only_diagnoses or state.is_check_mode),

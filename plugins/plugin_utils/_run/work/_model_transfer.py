@@ -3,12 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Copy a model from one machine to another, in parts. Either of them may be the controller."""
 
+import base64
 import contextlib
+import re
 import time
 import typing as t
+from pathlib import Path
 
 from ....module_utils._node import model_copy
-from ..._base import _changes
+from ..._base import _changes, _series
 from ..._base._task_results import TaskResult
 from ..._facts import _validation
 from ..calls._node_steps import ModuleCaller
@@ -16,6 +19,8 @@ from ..calls._node_steps import ModuleCaller
 # Runs a step of the module `model_file` on one machine. It takes the arguments, and whether to use check mode.
 Machine = t.Callable[[t.Mapping[str, object], bool], t.Mapping[str, t.Any]]
 CONTROLLER: Machine = model_copy.run
+# A download fits its parts to the link, because a part that has not arrived at the deadline is lost.
+FIRST_PART_BYTES, PART_SECONDS = 512 * 1024, 5.0
 
 
 class TransferFailed(Exception):
@@ -40,12 +45,45 @@ def _step(machine: Machine, check_mode: bool = False, **arguments: object) -> t.
     return result
 
 
+def inspect(source: Machine, path: str, modified: float | None = None) -> model_copy.Source | None:
+    """Return the size, date and digest of a file, or None if it is missing. Raises TransferFailed."""
+    response = _step(source, step="inspect", path=path, modified=modified).get("source")
+    if response is None:
+        return None
+    file = _validation.checked(response, model_copy.Source)
+    if file is None or file["size"] < 0 or not re.fullmatch("[0-9a-f]{64}", file["sha256"]):
+        raise TransferFailed("the node's response is invalid")
+    return file
+
+
+def download(source: Machine, path: str, file: model_copy.Source, folder: Path) -> Path:
+    """Return a verified copy in a folder, and continue any earlier attempt there. Raises TransferFailed and OSError."""
+    copy_path, size = folder / file["sha256"], FIRST_PART_BYTES
+    folder.mkdir(exist_ok=True)
+    with copy_path.open("ab", buffering=0) as stream:
+        if stream.tell() < file["size"]:
+            model_copy.check_room(str(copy_path), file["size"] - stream.tell())
+        while (offset := stream.tell()) < file["size"]:
+            began, size = time.time(), min(size, model_copy.PART_BYTES, file["size"] - offset)
+            response = _step(source, step="read", path=path, modified=file["modified"], offset=offset, size=size)
+            try:
+                part = base64.b64decode(str(response.get("content")), validate=True)
+            except ValueError:
+                part = b""
+            if len(part) != size:
+                raise TransferFailed("the node's response is invalid")
+            stream.write(part)
+            size = max(int(size * PART_SECONDS / max(time.time() - began, 0.1)), FIRST_PART_BYTES // 2)
+    if _series.digest_of(copy_path) != file["sha256"]:
+        copy_path.unlink()
+        raise TransferFailed(f"the copy's SHA-256 digest differs from that of {path}")
+    return copy_path
+
+
 def copy(source: Machine, path: str, modified: float, target: Machine, copy_path: str, check_mode: bool) -> None:
     """Copy the model with this date, unless the same copy exists. A failure leaves no file. Raises TransferFailed."""
-    model = _validation.checked(
-        _step(source, step="inspect", path=path, modified=modified).get("source"), model_copy.Source
-    )
-    if model is None or model["size"] < 0:
+    model = inspect(source, path, modified)
+    if model is None:
         raise TransferFailed("the node's response is invalid")
     new = {"path": copy_path, "size": model["size"], "sha256": model["sha256"], "modified": modified}
     if not _step(target, check_mode, step="begin", **new)["changed"] or check_mode:

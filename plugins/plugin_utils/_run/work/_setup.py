@@ -9,8 +9,10 @@ import pathlib
 
 from ansible import constants as C
 
+from ..._facts import _services
 from ..._monitoring import _schedule, _schedulers, _webhook
 from ..._records._types import SetupStep
+from .._state import RunState
 
 CONTENT = "---\n# Your settings for ringrift.p2p.\n"
 
@@ -34,13 +36,26 @@ def create(path: pathlib.Path) -> None:
         stream.write(CONTENT)
 
 
+def is_scheduled() -> bool:
+    """Return whether this controller has a scheduled check."""
+    if os.path.exists(os.path.expanduser(f"~/Library/LaunchAgents/{_schedule.LABEL}.plist")):
+        return True
+    with contextlib.suppress(OSError):
+        return _schedule.has_check(_schedulers.read_crontab())
+    return False
+
+
+def step_for_loops(state: RunState) -> SetupStep | None:
+    """Return the step that saves a running training loop, if no scheduled check does."""
+    observations = [check["observation"] for check in state.checks().values() if "observation" in check]
+    has_loop = any(_services.is_running(loop) for observation in observations for loop in _services.loops(observation))
+    return "saving" if has_loop and not (state.setup["copy_seconds"] or is_scheduled()) else None
+
+
 def next_step(has_webhook_setting: bool) -> SetupStep | None:
     """Return the first step of the set-up that this controller lacks."""
-    if os.path.exists(os.path.expanduser(f"~/Library/LaunchAgents/{_schedule.LABEL}.plist")):
+    if is_scheduled():
         return None
-    with contextlib.suppress(OSError):
-        if _schedule.has_check(_schedulers.read_crontab()):
-            return None
     return (
         "schedule" if has_webhook_setting or os.path.exists(os.path.expanduser(_webhook.WEBHOOK_URL_FILE)) else "chat"
     )

@@ -5,6 +5,7 @@
 
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -13,17 +14,18 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import model_copy, training_services
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import services
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import services, storage, work_folders
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layout
 
 
 @pytest.fixture
-def node(tmp_path):
+def node(tmp_path, monkeypatch):
+    monkeypatch.setattr(work_folders, "VOLUMES", ())
     (tmp_path / "scripts").mkdir()
     (tmp_path / layout.TRAINING_LOOP).write_text("import os, time\nos.fork()\ntime.sleep(60)\n")
     (tmp_path / layout.LOOP_SUPERVISOR).write_text("sleep 60; true\n")
-    observed = ObservedNode({"node_id": "a"}, Files())
+    observed = ObservedNode({"node_id": "a"}, Files(home=str(tmp_path / "home")))
     observed.folder = str(tmp_path)
     return observed
 
@@ -89,3 +91,49 @@ def test_a_file_that_is_being_written_is_not_copied(tmp_path):
         model_copy.inspect(str(path), path.stat().st_mtime)
     with path.open("rb"):
         assert model_copy.inspect(str(path), path.stat().st_mtime)["size"] == 0
+
+
+def folders(node, tmp_path):
+    found = (service["work"] for service in services.probe(node))
+    return [work for work in found if work and work["path"].startswith(str(tmp_path))]
+
+
+def add_folder(path):
+    (path / "models").mkdir(parents=True)
+    (path / layout.BEST_NETWORK).write_text("a network")
+    (path / layout.METRICS).write_text('{"iteration": 7}\n{"iteration": 8, "to')
+
+
+def test_a_stopped_unit_names_its_folder_in_its_settings(node, tmp_path):
+    add_folder(tmp_path / "far/from/any search")
+    (tmp_path / "training.conf").write_text('DIR="far/from/any search"\n')
+    start = f"{{ path=python ; argv[]=python {layout.TRAINING_LOOP} --work-dir ${{DIR}} ; ignore_errors=no }}"
+    settings = {"EnvironmentFiles": f"{tmp_path}/training.conf (ignore_errors=no)", "WorkingDirectory": node.folder}
+    (tmp_path / "unit").write_text(f"[Service]\nStandardOutput=append:{tmp_path}/log\n")
+    node.units = {"t.service": {"ExecStart": start, "FragmentPath": f"{tmp_path}/unit", **settings}}
+    (work,) = folders(node, tmp_path)
+    assert (work["path"], work["finished"]) == (f"{tmp_path}/far/from/any search", 7)
+    assert work["command"][-2:] == ["--work-dir", "far/from/any search"]
+
+
+def test_each_folder_on_the_disk_is_found_once(node, tmp_path):
+    for name in ("data/runs/hex8", "home/lane", "data/without_records"):
+        add_folder(tmp_path / name)
+    (tmp_path / "data/without_records" / layout.METRICS).unlink()
+    (tmp_path / "home/link").symlink_to(tmp_path / "data/runs/hex8")
+    assert [work["path"] for work in folders(node, tmp_path)] == [f"{tmp_path}/data/runs/hex8", f"{tmp_path}/home/lane"]
+
+
+def test_a_failed_training_is_read_from_the_stage(node, tmp_path):
+    add_folder(tmp_path / "data/lane")
+    (tmp_path / "data/lane" / layout.PROGRESS).write_text(
+        '{"iteration": 8, "stage": "training_failed", "error": "OOM"}'
+    )
+    assert folders(node, tmp_path)[0]["discarded"] == {"iteration": 8, "stage": "training", "error": "OOM"}
+
+
+def test_a_full_disk_names_the_work_folder(node, tmp_path, monkeypatch):
+    monkeypatch.setattr(shutil, "disk_usage", lambda _path: (100, 95, 5))
+    add_folder(tmp_path / "data/lane")
+    node.path, node.observation["services"] = node.folder, services.probe(node)
+    assert f"{tmp_path}/data/lane" in storage.disk(node)["folders"]

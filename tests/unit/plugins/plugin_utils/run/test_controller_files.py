@@ -76,22 +76,27 @@ HOOK = "https://chat.example/hook"
 @pytest.mark.parametrize(
     ("stored", "typed", "result"),
     [
-        ({}, {}, True),
-        ({"p2p_heartbeat_url": HOOK}, {"p2p_notify": "true"}, True),
-        ({"p2p_notify": "{{ vault_hook }}"}, {}, False),
-        ({"p2p_notify": False, "p2p_heartbeat_url": HOOK}, {}, False),
-        ({"p2p_notify": False}, {}, "could alert nobody"),
-        ({"p2p_notify": "", "p2p_heartbeat_url": "none"}, {}, "could alert nobody"),
+        ({}, {}, "file"),
+        ({"p2p_heartbeat_url": HOOK}, {"p2p_notify": "true"}, "file"),
+        ({"p2p_notify": "{{ vault_hook }}"}, {}, "settings"),
+        ({"p2p_notify": False, "p2p_heartbeat_url": HOOK}, {}, "settings"),
+        ({"p2p_notify": False}, {}, "nobody"),
+        ({"p2p_notify": "", "p2p_heartbeat_url": "none"}, {}, "nobody"),
         ({}, {"p2p_notify": HOOK}, "Set p2p_notify in group_vars"),
         ({}, {"p2p_notify": "true", "p2p_heartbeat_url": HOOK}, "Set p2p_heartbeat_url in group_vars"),
     ],
 )
-def test_a_scheduled_check_can_alert_and_has_no_url_in_its_command(stored, typed, result):
-    if isinstance(result, str):
+def test_a_scheduled_check_knows_whom_to_alert_and_has_no_url_in_its_command(stored, typed, result):
+    if result.startswith("Set"):
         with pytest.raises(ValueError, match=result):
-            _schedule.needs_notify_option({**stored, **typed}, typed)
+            _schedule.alerting({**stored, **typed}, typed, has_file=True)
     else:
-        assert _schedule.needs_notify_option({**stored, **typed}, typed) is result
+        assert _schedule.alerting({**stored, **typed}, typed, has_file=True) == result
+
+
+@pytest.mark.parametrize(("stored", "result"), [({}, "nobody"), ({"p2p_notify": True}, "file")])
+def test_the_webhook_file_is_only_required_if_a_setting_asks_for_it(stored, result):
+    assert _schedule.alerting(stored, {}, has_file=False) == result
 
 
 def test_a_dangling_link_is_reported_with_its_target(tmp_path):
