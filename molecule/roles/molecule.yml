@@ -5,7 +5,7 @@
 # The providers' roles alone, without any of the playbooks, install an empty machine of each provider and repair a node that is down.
 provisioner:
   env:
-    LAB_FIELD_VERSION: earlier
+    RINGRIFT_CLUSTER_AUTH_TOKEN_FILE: ${MOLECULE_PROJECT_DIRECTORY}/.work/lab${RINGRIFT_LAB}/cluster_auth_token
     LAB_NODES: >-
       hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb lambda-gh200-5
       hetzner-cpu3 nebius-h100-1 vultr-a100-40gb lambda-gh200-1 vast-30274241 runpod-a100-1
