@@ -213,7 +213,8 @@ def _leader_behind_tailscale(observation: Observation, survey: Survey) -> str | 
     leader = next(iter(sorted(survey.leaders)), survey.cluster["preferred_leader"]) or ""
     port = observation["leader_ports"].get(leader)
     needs_it = port and port["errors"] and any(map(address.is_tailscale, port["addresses"]))
-    return leader if needs_it and not observation["tools"]["tailscale"] else None
+    # A container can have a Tailscale address without the program, if the daemon runs on its host.
+    return leader if needs_it and not observation["tools"]["tailscale"] and _tailscale.is_missing(observation) else None
 
 
 def _plan(
