@@ -10,7 +10,7 @@ import typing as t
 
 from ....module_utils._node import address as addresses
 from ..._base._node_plan import NodeClass
-from ..._facts._facts import responds
+from ..._facts._facts import process_age, responds
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -57,7 +57,9 @@ def _why_unusable(seed: str, node: NodeView) -> str | None:
     if probe := node.observation["candidates"].get(seed):
         return None if probe["health"] else probe["error"] or f"{seed}: no response"
     # A check of today's RingRift only probes members on Tailscale, so other seeds are evaluated by their address.
-    if not node.host["tailscale_only"] or node.connected or not responds(node.observation):
+    age = process_age(node.observation)
+    is_starting = age is not None and age < node.view.settings["p2p_join_grace"]
+    if not node.host["tailscale_only"] or node.connected or is_starting or not responds(node.observation):
         return None
     host = seed.rpartition(":")[0]
     if addresses.kind(host) == addresses.PUBLIC:

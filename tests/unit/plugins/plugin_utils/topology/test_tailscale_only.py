@@ -140,6 +140,17 @@ def test_seeds_that_no_check_probes_explain_a_disconnected_node(seeds, reasons, 
     assert all(reason in line for reason, line in zip(expected, finding["evidence"]))
 
 
+def test_a_node_that_is_still_starting_is_not_restarted_for_such_seeds():
+    observed = healthy.unheard(observed_today(hosts_file()), LAST)
+    seen = observed[LAST]["observation"]
+    seen["seeds"]["effective"] = ["100.99.0.1:8770"]
+    seen["processes"][0]["started_at"] = seen["time"] - 5
+    findings, result = judged(hosts_file(), observed)
+    assert "STARTING" in findings
+    assert "SEEDS_UNREACHABLE.better_seeds" not in findings
+    assert not any(LAST in wave for wave in result["waves"])
+
+
 def test_a_closed_port_gets_no_advice_about_relays():
     text = hosts_file()
     observed, cluster = observed_today(text), _parser.parse(text, "hosts.yaml")
