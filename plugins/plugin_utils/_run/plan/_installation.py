@@ -200,7 +200,7 @@ def _missing_tools(name: str, machine: EmptyMachine, needs_tailscale: bool, surv
     problem = _tailscale.why_not_joinable(observation, survey.cluster["hosts"][name]) if needs_tailscale else None
     if problem and _tailscale.can_never_claim_work(observation, survey.cluster["hosts"][name]):
         return _findings.make("OVERLAY_DOWN.needs_interface", name, [problem])
-    if not needs_tailscale and (leader := _leader_behind_tailscale(observation, survey)):
+    if not needs_tailscale and (leader := _leader_behind_tailscale(name, survey)):
         problem = f"it lacks Tailscale, which it needs to reach {leader}"
     if problem:
         commands.append(_tailscale.join_script(observation))
@@ -209,12 +209,14 @@ def _missing_tools(name: str, machine: EmptyMachine, needs_tailscale: bool, surv
     return _findings.make("NO_ORCHESTRATOR.lacks_tools", name, evidence, first=command) if commands else None
 
 
-def _leader_behind_tailscale(observation: Observation, survey: Survey) -> str | None:
+def _leader_behind_tailscale(name: str, survey: Survey) -> str | None:
+    observation, host = survey.observations[name], survey.cluster["hosts"][name]
     leader = next(iter(sorted(survey.leaders)), survey.cluster["preferred_leader"]) or ""
     port = observation["leader_ports"].get(leader)
     needs_it = port and port["errors"] and any(map(address.is_tailscale, port["addresses"]))
     # A container can have a Tailscale address without the program, if the daemon runs on its host.
-    return leader if needs_it and not observation["tools"]["tailscale"] and _tailscale.is_missing(observation) else None
+    lacks_it = not observation["tools"]["tailscale"] and _tailscale.is_missing(observation, host)
+    return leader if needs_it and lacks_it else None
 
 
 def _plan(

@@ -173,7 +173,8 @@ def test_everything_that_the_machine_lacks_is_named_at_once(rented):
 def test_a_machine_with_a_tailscale_address_is_installed_while_the_leader_does_not_respond(rented):
     port = {"addresses": ["100.64.0.1:8770"], "has_proxy": False, "errors": ["refused"]}
     rented[FRESH]["observation"].update(leader_ports={"hetzner-0": port}, addresses=["100.64.0.6/32"])
-    assert FRESH in judge(rented)["installations"]
+    text = TEXT.replace(f"  {FRESH}:\n", f"  {FRESH}:\n    tailscale_ip: 100.64.0.6\n")
+    assert FRESH in healthy.judge(text, list(rented), rented)["installations"]
 
 
 @pytest.mark.parametrize(
