@@ -13,12 +13,12 @@ import contextlib
 import functools
 import gc
 import os
+import runpy
 import subprocess
 from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UV_VERSION
-from ansible_collections.ringrift.p2p.tests.support import wheels
 from ansible_collections.ringrift.p2p.tests.unit import isolation
 
 HERE = Path(__file__).parent
@@ -38,7 +38,8 @@ MORE = 10
 if os.geteuid() == 0:
     # The tests have no network later. Without the wheel, only those that build an environment fail.
     with contextlib.suppress(OSError, subprocess.CalledProcessError):
-        wheels.download("uv", UV_VERSION)
+        # An import would come before `pytest_configure`.
+        runpy.run_path(str(HERE.parent / "support/wheels.py"))["download"]("uv", UV_VERSION)
 # Only root can have a network of its own. The gate runs as root.
 # The attempts to leave it are counted in /proc, which `make unit-without-proc` hides.
 OFFLINE = os.geteuid() == 0 and isolation.own_network() and os.path.exists("/proc/thread-self")
