@@ -76,6 +76,8 @@ def _work_folder(
 ) -> WorkFolder | None:
     """Return the work folder of a running loop, or the existing one that the settings of a stopped unit name."""
     command = list(process.argv or ()) if process else _command_of(node, unit)
+    # A supervisor's arguments end with the loop's command.
+    command = command[command.index("--") + 1 :] if "--" in command else command
     directory = process.cwd if process else unit.get("WorkingDirectory", "").lstrip("!")
     values = training_services.options_of(command)
     folder = values.get(layout.WORK_FOLDER_OPTION) or layout.WORK_FOLDER

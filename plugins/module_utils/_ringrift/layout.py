@@ -77,8 +77,8 @@ ITERATIONS_OPTION = "--iterations"
 DATA_FILE = re.compile(r"iter_(\d+)\.npz")
 # Without this option, it compares new data with that of its last iterations, and reads it if a row has no summary.
 NO_QUALITY_OPTION, COMPARED_ITERATIONS = "--skip-quality-check", 5
-# It checks the iterations of an earlier loop against these files.
-EARLIER_RECORDS = ("data_quality_history.jsonl", "metrics.jsonl.legacy-prefix.json")
+# It checks the iterations of an earlier loop against this file, and one beside its metrics.
+QUALITY_HISTORY, PREFIX_SUFFIX = "data_quality_history.jsonl", ".legacy-prefix.json"
 # It records the last iteration that it has given up beside its metrics, but a failed training only as its stage.
 SKIP_SUFFIX, FAILED_STAGE, FINISHED_STAGE = ".skipped.json", "training_failed", "complete"
 # The loop writes one of these after each game of its self-play and of its evaluation.

@@ -20,6 +20,7 @@ from ._model_transfer import Machine
 
 # Only the metrics are read into memory. This is enough for 10,000 iterations.
 MAX_METRICS_BYTES = 64 * 1024 * 1024
+_EARLIER_RECORDS = (layout.QUALITY_HISTORY, layout.METRICS + layout.PREFIX_SUFFIX)
 _NOTHING = Needs(0, "", "", None, {}, False)
 
 
@@ -53,7 +54,7 @@ class LoopCopy:
         files |= {name: self._fetch(series, name, digest) for name, digest in needs.data.items()}
         lacks += [name for name, found in files.items() if not found]
         if needs.has_earlier_rows and not lacks:
-            files |= {name: self._fetch(series, name) for name in layout.EARLIER_RECORDS}
+            files |= {name: self._fetch(series, name) for name in _EARLIER_RECORDS}
         series.record["command"] = work["command"] or series.record["command"]
         if metrics is not None and not lacks:
             self._store_set(series, metrics, needs, {name: found for name, found in files.items() if found})

@@ -70,6 +70,7 @@ def test_the_work_folder_is_read_from_the_process(node, tmp_path, words, folder,
 def test_a_supervisor_between_two_starts_holds_the_code(node):
     with started(node, "bash", layout.LOOP_SUPERVISOR, "--", "python", layout.TRAINING_LOOP) as process:
         assert [(service["pid"], service["is_active"]) for service in of_checkout(node)] == [(None, True)]
+        assert of_checkout(node)[0]["work"]["command"] == ["python", layout.TRAINING_LOOP]
         assert training_services.using(node.folder) == [process.pid]
 
 
