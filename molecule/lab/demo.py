@@ -64,7 +64,9 @@ def play(name, reports):
         f"--extra-vars=p2p_reports_directory={reports} {SETTINGS}",
     ]
     summary = None
-    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, bufsize=1) as process:
+    # The empty node gets the token from this file.
+    environment = {**os.environ, "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": inventory.TOKEN_FILE}
+    with subprocess.Popen(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True, bufsize=1) as process:
         for line in process.stdout:
             print(line, end="", flush=True)
             if SUMMARY.match(line):
@@ -128,6 +130,8 @@ def main():
     print(f"Report: {os.path.relpath(reports)}/latest/report.html\n\n{WHAT_NEXT}", flush=True)
     if after["changed"] != "0":
         sys.exit(f"The second run has changed {after['changed']} nodes.")
+    if after["verdict"] != "healthy":
+        sys.exit(f"The cluster is {after['verdict']}.")
     if after["connected"] != f"{len(names)}/{len(names)}" or working != total:
         sys.exit("Some nodes are still disconnected or idle.")
 

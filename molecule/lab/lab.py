@@ -186,7 +186,7 @@ def raise_nodes(names, only, empty=()):
     containers.create_networks(topology.PUBLIC, topology.OVERLAY)
     containers.remove({node.name for node in chosen})
     inventory.write(known, chosen, only)
-    if installed and topology.IS_TODAY:
+    if installed and broken.TOKEN:
         inventory.store_token(broken.TOKEN)
     for name in empty:
         _configure_stand_in(name)

@@ -177,7 +177,8 @@ def _obstacles(
         found.append(_findings.make("NO_ORCHESTRATOR.revision", name, [code.problem]))
     has_own_token = settings["cluster_token"] or survey.observations[name]["token"]["configured"]
     has_token = has_own_token or TOKEN_VARIABLE in settings["environment"] or _cluster_token.file_of(survey)
-    if needs_tailscale and not (has_token or survey.is_new_cluster):
+    is_in_use = any(node["token"]["configured"] and _facts.has_started(node) for node in survey.reached.values())
+    if (needs_tailscale or is_in_use) and not (has_token or survey.is_new_cluster):
         found.append(
             _findings.make("NO_ORCHESTRATOR.token", name, ["the controller does not have the cluster's token"])
         )

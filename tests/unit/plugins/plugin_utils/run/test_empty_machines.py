@@ -336,3 +336,9 @@ def test_an_empty_machine_outside_the_limit_owns_no_folder(rented):
     outside = {name: item["observation"] for name, item in empty(rented, "vultr-1").items() if name != FRESH}
     software(rented)["folder_id"] = software(rented, "vultr-1")["folder_id"] = "same"
     assert FRESH in judge({FRESH: rented[FRESH]}, others=outside)["installations"]
+
+
+def test_an_earlier_cluster_with_a_token_gets_no_node_that_would_lack_it(rented):
+    assert FRESH in judge(rented)["installations"]
+    healthy.with_token({name: item for name, item in rented.items() if name != FRESH})
+    assert judge(rented)["refused"][FRESH] == ["the controller does not have the cluster's token"]
