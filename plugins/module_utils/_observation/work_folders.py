@@ -107,13 +107,9 @@ def _discarded(record: t.Mapping[str, t.Any]) -> DiscardedIteration | None:
     iteration = _number(record.get("iteration"))
     if not iteration:
         return None
-    # The error of a training is the end of a traceback.
-    error = secrets.mask_text(" ".join(str(record.get("error")).split()))
-    return {
-        "iteration": iteration,
-        "stage": str(record.get("stage"))[:TEXT_LENGTH],
-        "error": error[-TEXT_LENGTH:] if record.get("stage") == "training" else error[:TEXT_LENGTH],
-    }
+    # The error of a training is a traceback, which ends with the cause.
+    error = secrets.mask_text(str(record.get("error")).strip().rpartition("\n")[2])
+    return {"iteration": iteration, "stage": str(record.get("stage"))[:TEXT_LENGTH], "error": error[:TEXT_LENGTH]}
 
 
 def _disk_percent(path: str) -> float | None:

@@ -128,7 +128,7 @@ def test_each_folder_on_the_disk_is_found_once(node, tmp_path):
 def test_a_failed_training_is_read_from_the_stage(node, tmp_path):
     add_folder(tmp_path / "data/lane")
     (tmp_path / "data/lane" / layout.PROGRESS).write_text(
-        '{"iteration": 8, "stage": "training_failed", "error": "OOM"}'
+        '{"iteration": 8, "stage": "training_failed", "error": "  in main\\nOOM\\n"}'
     )
     assert folders(node, tmp_path)[0]["discarded"] == {"iteration": 8, "stage": "training", "error": "OOM"}
 
