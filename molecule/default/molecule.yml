@@ -2,9 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# From empty machines to a cluster: three voters with systemd, and a rented container without it. Then its port is closed to strangers.
+# From empty machines to a cluster: three voters with systemd, and a rented container without it.
 provisioner:
   env:
-    LAB_FIELD_VERSION: earlier
     LAB_NODES: &nodes hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 vast-30274241
     LAB_EMPTY: *nodes

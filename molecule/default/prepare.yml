@@ -17,3 +17,9 @@
         dest: "{{ p2p_hosts_file | dirname }}/group_vars/all/95-scenario.yml"
         content: "{{ settings | to_nice_yaml(explicit_start=true) }}"
         mode: "0600"
+
+    - name: Name the leader, which a new cluster needs
+      ansible.builtin.lineinfile:
+        path: "{{ p2p_hosts_file }}"
+        line: "preferred_leader: hetzner-cpu1"
+        insertbefore: "^p2p_voters:"

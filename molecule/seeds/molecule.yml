@@ -2,7 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Seeds: three voters of three providers, a machine whose public address is no longer its own, and a rented container outside the overlay.
+# Seeds: three voters of three providers, a machine whose public address is no longer its own, and a rented container outside the overlay. Then the
+# firewall closes the public port to strangers.
 provisioner:
   env:
     LAB_FIELD_VERSION: earlier

@@ -7,10 +7,19 @@ from __future__ import annotations
 
 import json
 import os
+import socket
+import sys
+import urllib.error
+import urllib.request
+
+import pytest
+
+sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
+
+import topology
 
 testinfra_hosts = ["ansible://p2p"]
-INSTANCE = os.environ.get("RINGRIFT_LAB", "")
-PUBLIC = f"198.18.{INSTANCE}." if INSTANCE else "198.51.100."
+KNOWN = topology.nodes(topology.load())
 SEARCHED = ("/etc", "/var/log", "/run/log", "/var/lib/ringrift-p2p", "/home", "/root", "/tmp", "/var/tmp", "/usr/local")
 TOKEN_FILE = "/etc/ringrift/cluster_auth_token"
 PATHS = {"nebius-backbone-1": "/home/ubuntu/ringrift/ai-service"}
@@ -39,7 +48,7 @@ def _health(host):
 def test_orchestrator_answers_under_its_own_name_and_follows_one_leader(host):
     health = _health(host)
     assert health["node_id"] == _name(host)
-    assert health["leader_id"] in ("hetzner-cpu1", "hetzner-cpu2", "nebius-backbone-1")
+    assert health["leader_id"] == "hetzner-cpu1"
     assert health["total_peers"] == 3
 
 
@@ -98,11 +107,23 @@ def test_identity_is_the_name_in_the_hosts_file(host):
     assert host.file("/etc/ringrift/node-id").content_string.strip() == _name(host)
 
 
-def test_first_seeds_are_reachable_without_the_overlay(host):
+def test_first_seeds_are_the_tailscale_addresses_of_other_members(host):
     """The orchestrator tries the seeds of its command line before those in its source."""
     (process,) = (process for process in host.process.filter() if "scripts/p2p_orchestrator.py" in process.args)
     words = process.args.split()
-    assert dict(zip(words, words[1:]))["--peers"].startswith(PUBLIC), process.args
+    others = set(os.environ["LAB_NODES"].split()) - {_name(host)}
+    peers = dict(zip(words, words[1:]))["--peers"].split(",")
+    assert len(peers) >= 2
+    assert set(peers) <= {f"{KNOWN[name].overlay}:{topology.PORT}" for name in others}
+
+
+def test_strangers_reach_no_public_port_and_need_the_token_on_tailscale(host):
+    node = KNOWN[_name(host)]
+    with pytest.raises((ConnectionRefusedError, TimeoutError)):
+        socket.create_connection((node.public, topology.PORT), 2).close()
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with pytest.raises(urllib.error.HTTPError, match="401"):
+        opener.open(f"http://{node.overlay}:{topology.PORT}/election/reset", b"{}", timeout=5)
 
 
 def test_guard_finds_nothing_to_free(host):
