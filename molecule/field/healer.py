@@ -35,7 +35,7 @@ setsid nohup python3 scripts/p2p_orchestrator.py --port {port} --ringrift-path {
 def is_down(node):
     """Whether nothing listens at the node's port; one that is slow to answer is not down."""
     try:
-        with socket.create_connection((node.public, topology.PORT), 5):
+        with socket.create_connection((node.listen_address, topology.PORT), 5):
             return False
     except ConnectionRefusedError:
         return True

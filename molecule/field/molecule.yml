@@ -4,14 +4,12 @@
 ---
 # A cluster that runs its own orchestrator, or what stands in for it here, is repaired one provider at a time: prepare goes through the steps up to the
 # voters, converge repairs these, idempotence runs again. Every provider starts it in its own way,
-# three voters are three leaders, and one node each has a stale claim, no relay, no reachable seed, two managers, a unit of another name. Jobs run, and
-# loops are blocked for seconds.
+# three voters are three leaders, and one node each has a stale claim, public seeds, only the built-in seeds, two managers, and a hang under a unit of
+# another name. Jobs run, and loops are blocked for seconds.
 provisioner:
   env:
-    LAB_FIELD_VERSION: earlier
     LAB_FIELD_KIND: "1"
-    # Later versions ignore the coordinator variable in .env.local, so no run would disable it.
-    LAB_FIELD_DATE: "2026-01-20"
+    LAB_FIELD_HUNG: vultr-a100-40gb
     LAB_FIELD_COORDINATORS: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb
     LAB_NODES: >-
       hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb hetzner-cpu3 vultr-a100-40gb lambda-gh200-5 lambda-gh200-9

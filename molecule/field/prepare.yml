@@ -18,7 +18,7 @@
       until: >-
         (state.stdout | from_json).nodes | dict2items | selectattr('value.role', 'equalto', 'leader') | map(attribute='key') | sort
         == ['hetzner-cpu1', 'nebius-backbone-1', 'vultr-a100-20gb']
-        and (state.stdout | from_json).missing | sort == ['lambda-gh200-5', 'lambda-gh200-9', 'vast-30274241']
+        and (state.stdout | from_json).missing | sort == ['lambda-gh200-5', 'lambda-gh200-9', 'vast-30274241', 'vultr-a100-40gb']
       retries: 12
       delay: 1
       changed_when: false
@@ -79,7 +79,7 @@
         chdir: "{{ project }}"
       changed_when: false
       register: looked_again
-      failed_when: looked_again is failed or looked_again.stdout is not search(' connected=[7-9]/9 ')
+      failed_when: looked_again is failed or looked_again.stdout is not search(' connected=[6-9]/9 ')
 
     - name: Have a healer on another host look after a node
       ansible.builtin.command:

@@ -14,6 +14,10 @@ import subprocess
 import sys
 import time
 
+sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
+
+import lab
+
 INSTANCE = os.environ.get("RINGRIFT_LAB", "")
 LAB = [sys.executable, os.environ["LAB"]]
 PROJECT = os.environ["MOLECULE_PROJECT_DIRECTORY"]
@@ -23,10 +27,6 @@ VOTERS = ("hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb")
 # Workers of every way to start go back. The voters would become leaders again.
 STAYING = VOTERS
 WITH_JOBS = [word.partition(":")[0] for word in os.environ["LAB_FIELD_JOBS"].split()]
-# Whatever starts, restarts or names an orchestrator.
-MECHANISMS = re.compile(
-    r"^(/etc/(systemd/system|ringrift|default|cron\.d)/|/var/spool/cron/|/root/onstart\.sh$|.*/\.env\.local$)"
-)
 
 
 def _state(*words):
@@ -94,13 +94,6 @@ def _assert_whole(said):
     assert re.search(r" leader=(\S+) ", said).group(1) in VOTERS
 
 
-def _mechanisms(taken):
-    return {
-        node: {path: print_of for path, print_of in found["files"].items() if MECHANISMS.match(path)}
-        for node, found in taken.items()
-    }
-
-
 def test_all_nodes_are_connected_under_one_leader():
     state = _state("--wait", str(len(NODES)))
     assert state["missing"] == []
@@ -123,17 +116,15 @@ def test_settings_of_the_old_starts_are_taken_over():
 def test_exactly_one_voter_may_start_elections():
     marked = [name for name in NODES if "RINGRIFT_IS_COORDINATOR=true" in _environment(name)]
     assert len(marked) == 1 and marked[0] in VOTERS
-    assert "# ringrift.p2p disabled: RINGRIFT_IS_COORDINATOR=true" in _node(
-        "vultr-a100-40gb", "cat", "/root/ringrift/ai-service/.env.local"
-    )
 
 
-def test_relays_are_named_alike_in_both_lists():
+def test_repaired_nodes_behind_nat_dial_tailscale_addresses_and_no_relay():
     for name in ("lambda-gh200-5", "lambda-gh200-9", "vast-30274241"):
         (line,) = _processes(name)
         # Ours come after those of the node's own command, and of an option that is given twice the later one counts.
-        peers, relays = (re.findall(rf" --{option} (\S+)", line)[-1].split(",") for option in ("peers", "relay-peers"))
-        assert relays and set(relays) <= set(peers)
+        peers = re.findall(r" --peers (\S+)", line)[-1].split(",")
+        assert all(address.startswith(f"100.64.{INSTANCE or 0}.") for address in peers), line
+        assert "--relay-peers" not in line
 
 
 def test_no_job_was_killed():
@@ -149,7 +140,7 @@ def _differing():
     after = BEFORE + ".after"
     subprocess.run([*LAB, "snapshot", after], check=True, capture_output=True)
     with open(after, encoding="utf-8") as new:
-        was, now = _mechanisms(_before()), _mechanisms(json.load(new))
+        was, now = lab.startup_files(_before()), lab.startup_files(json.load(new))
     found = {
         node: sorted(path for path in {*was[node], *now[node]} if was[node].get(path) != now[node].get(path))
         for node in was
