@@ -7,7 +7,6 @@
 # rollbacks.
 provisioner:
   env:
-    LAB_FIELD_VERSION: earlier
     LAB_MAC: "1"
     LAB_NODES: mac-studio hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-h100-3 vultr-a100-20gb lambda-gh200-5 vast-30274241
     LAB_FIELD_COORDINATORS: mac-studio

@@ -17,6 +17,7 @@ import time
 import pytest
 
 sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
+import broken
 import containers
 import topology
 from typed import run
@@ -25,7 +26,7 @@ import inventory
 
 NODES = os.environ["LAB_NODES"].split()
 KNOWN = topology.nodes(topology.load())
-MAC, VAST, LOCKED = topology.MAC, "vast-30274241", "lambda-gh200-5"
+MAC, LOCKED = topology.MAC, "lambda-gh200-5"
 MANAGED = [name for name in NODES if name != MAC]
 VOTERS = [name for name in NODES if KNOWN[name].voter]
 # The stand-in's Raft elects the last voter in the alphabet. The hosts file declares hetzner-cpu1 as a coordinator.
@@ -52,7 +53,8 @@ def restarted(before):
 
 
 def health(name):
-    with contextlib.closing(http.client.HTTPConnection(KNOWN[name].public, topology.PORT, timeout=1)) as connection:
+    address = KNOWN[name].listen_address
+    with contextlib.closing(http.client.HTTPConnection(address, topology.PORT, timeout=1)) as connection:
         try:
             connection.request("GET", "/health")
             return json.loads(connection.getresponse().read())
@@ -137,7 +139,7 @@ def set_leader_on_mac(leader):
     reload_mac("RINGRIFT_IS_COORDINATOR", "true" if leader == MAC else "")
     if leader != MAC:
         curl = "curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d {} http://127.0.0.1:8770/election/reset"
-        containers.execute(MAC, *curl.split())
+        containers.execute(MAC, *curl.split(), "-H", f"Authorization: Bearer {broken.TOKEN}")
 
 
 def assert_refused(command, reason):
@@ -175,7 +177,7 @@ def test_a_limit_does_not_change_the_view_of_the_voters():
     for name in hung:
         send_signal(name, "STOP")
     try:
-        limited, whole = run(f"{STABILIZE} -l vast --check"), run(DIAGNOSE)
+        limited, whole = run(f"{STABILIZE} -l vast --check --diff"), run(DIAGNOSE)
     finally:
         for name in hung:
             send_signal(name, "CONT")
@@ -183,8 +185,10 @@ def test_a_limit_does_not_change_the_view_of_the_voters():
     assert limited.report["before"]["quorum"]["alive"] == 3
     # The frozen voters are outside the limit, but their machines are reachable.
     assert not findings(limited, "UNREACHABLE")
-    relays = re.findall(rf"{VAST}\.relay_(?:primary|secondary): (\S+)", limited.said)
-    assert relays and not set(relays) & set(hung), limited.said[-8000:]
+    # A voter that is briefly away may stay a seed, but the node needs some that respond.
+    seeds = " ".join(re.findall(r"^\+.*--peers.*", limited.said, re.MULTILINE))
+    responding = [name for name in VOTERS if name not in hung and f"{KNOWN[name].overlay}:{topology.PORT}" in seeds]
+    assert len(responding) >= 2, limited.said[-8000:]
 
 
 def test_one_run_leaves_the_mac_as_the_only_leader():
@@ -354,17 +358,31 @@ def test_a_rollback_leaves_earlier_runs_alone_if_the_last_one_has_reverted_itsel
     assert containers.execute(LOCKED, "cat", table) == disabled
 
 
-def test_a_leader_that_alone_requires_a_token_is_reported():
-    def restart_mac(token):
-        reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", token)
-        wait_until(lambda: {health(name).get("leader_id") for name in (MAC, *VOTERS)} == {MAC})
+def test_a_node_with_another_token_is_reported():
+    def restart_with(token):
+        containers.execute(LOCKED, "tee", broken.TOKEN_FILE, stdin=f"{token}\n".encode())
+        containers.execute(LOCKED, "systemctl", "restart", "ringrift-p2p")
+        wait_until(lambda: health(LOCKED))
 
-    restart_mac("only-on-the-mac")
+    restart_with("of-another-cluster")
     try:
         done = run(DIAGNOSE)
     finally:
-        restart_mac("")
-    assert findings(done, "TOKEN_MISMATCH") and f"The leader {MAC} requires a token" in done.said, done.said[-8000:]
+        restart_with(broken.TOKEN)
+    wait_until(lambda: health(LOCKED).get("leader_id") == MAC)
+    assert any(LOCKED in " ".join(item["evidence"]) for item in findings(done, "TOKEN_MISMATCH")), done.said[-8000:]
+
+
+def test_a_leader_with_another_token_is_reported_as_disconnected():
+    """No check can read the token of an unmanaged node."""
+    reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", "only-on-the-mac")
+    try:
+        wait_until(lambda: MAC in leaders() and not any(health(name).get("leader_id") for name in VOTERS))
+        done = run(DIAGNOSE)
+    finally:
+        reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", "")
+    wait_until(lambda: {health(name).get("leader_id") for name in (MAC, *VOTERS)} == {MAC})
+    assert not done.report["after"]["nodes"][MAC]["connected"], done.said[-8000:]
 
 
 def test_undoing_all_runs_leaves_the_original_hosts_file_on_every_node(original_hosts_file):
