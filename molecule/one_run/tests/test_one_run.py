@@ -32,7 +32,7 @@ HEALTHY = "nebius-h100-1"
 # Its orchestrator is down, a training goes on there.
 DOWN_WITH_A_JOB = "lambda-gh200-5"
 NEW = "lambda-gh200-10"
-# The first run gives it public seeds.
+# The first run gives it seeds.
 SEEDED = "vast-30274241"
 GONE = {"hetzner-cpu2", "nebius-h100-3"}
 WORKING = {*NODES} - {NEVER_STARTS}
@@ -42,12 +42,9 @@ FAULTS = {
     ("SERVICE_DOWN", NEVER_STARTS),
     ("SERVICE_DOWN", DOWN_WITH_A_JOB),
     ("NOT_CONNECTED", "lambda-gh200-9"),
-    ("SEEDS_OVERLAY_ONLY", SEEDED),
+    ("SEEDS_UNREACHABLE", "lambda-gh200-9"),
+    ("SEEDS_UNREACHABLE", SEEDED),
 }
-# Whatever starts, restarts or names an orchestrator.
-MECHANISMS = re.compile(
-    r"^(/etc/(systemd/system|ringrift|default|cron\.d)/|/var/spool/cron/|/root/onstart\.sh$|.*/\.env\.local$)"
-)
 TRAINING = "import time; time.sleep({}); open('/root/trained', 'w')"
 
 
@@ -65,7 +62,7 @@ def leaders():
     """Which voters call themselves leader."""
     found = set()
     for name in set(VOTERS) & set(containers.running()):
-        connection = http.client.HTTPConnection(KNOWN[name].public, topology.PORT, timeout=3)
+        connection = http.client.HTTPConnection(KNOWN[name].listen_address, topology.PORT, timeout=3)
         try:
             connection.request("GET", "/health")
             if json.loads(connection.getresponse().read())["role"] == "leader":
@@ -78,11 +75,7 @@ def leaders():
 
 
 def mechanisms(names):
-    return {
-        name: {path: content for path, content in taken["files"].items() if MECHANISMS.match(path)}
-        for name, taken in lab.snapshot().items()
-        if name in names
-    }
+    return {name: files for name, files in lab.startup_files(lab.snapshot()).items() if name in names}
 
 
 @pytest.fixture(scope="module")
@@ -138,7 +131,8 @@ def test_one_run_makes_the_cluster_whole_and_costs_no_job(before):
     containers.execute(DOWN_WITH_A_JOB, "sh", "-c", training)
     done = run("ansible-playbook playbooks/stabilize.yml")
     assert_whole(done, WORKING)
-    containers.execute(DOWN_WITH_A_JOB, "test", "-e", "/root/trained")
+    # A start kills no job, so the run need not have waited for the training.
+    containers.execute(DOWN_WITH_A_JOB, "timeout", "60", "sh", "-c", "until [ -e /root/trained ]; do sleep 1; done")
     assert processes(HEALTHY, "ringrift-training_jobs") == before["training"] != {}
     assert orchestrator(HEALTHY) == before["orchestrator"]
 
