@@ -6,7 +6,7 @@
 # new machines take their names; then three are lost at once. The tests type what the runs name, word by word, and an observer outside watches.
 provisioner:
   env:
-    LAB_FIELD_VERSION: earlier
+    RINGRIFT_CLUSTER_AUTH_TOKEN_FILE: ${MOLECULE_PROJECT_DIRECTORY}/.work/lab${RINGRIFT_LAB}/cluster_auth_token
     LAB_NODES: >-
       hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-h100-3 vultr-a100-20gb
       hetzner-cpu3 nebius-h100-1
