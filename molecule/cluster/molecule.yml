@@ -5,7 +5,6 @@
 # The report replayed: 13 of 22 connected, then all.
 provisioner:
   env:
-    LAB_FIELD_VERSION: earlier
     LAB_FIELD_TOKEN: "planted-5ecret"
     LAB_FIELD_SELFPLAY: "1"
     # Cron would start its node in the middle of the comparisons.

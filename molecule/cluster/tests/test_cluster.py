@@ -15,7 +15,7 @@ import tarfile
 import time
 
 INSTANCE = os.environ.get("RINGRIFT_LAB", "")
-PUBLIC = f"198.18.{INSTANCE}." if INSTANCE else "198.51.100."
+TAILSCALE = f"100.64.{INSTANCE or 0}."
 LAB = [sys.executable, os.environ["LAB"]]
 TEMPORARY = (
     "p2p.log",
@@ -164,13 +164,13 @@ def test_the_hung_orchestrator_was_replaced_by_one_under_the_keeper():
     assert "/etc/ringrift/keeper" in _node("lambda-gh200-11", "systemctl", "show", "-p", "ExecStart", "ringrift-p2p")
 
 
-def test_nodes_outside_the_overlay_start_with_public_seeds():
-    """These containers reset their checkouts at each start, so the seeds are on the command line."""
-    for name in ("vast-30274241", "vast-29128352"):
+def test_nodes_that_reached_no_seed_start_with_tailscale_seeds():
+    """The containers only had the built-in seeds, and the others only public ones."""
+    for name in ("vast-30274241", "vast-29128352", "lambda-gh200-8", "lambda-gh200-9"):
         words = _node(name, "pgrep", "-oaf", "^[^ ]*python3? scripts/p2p_orchestrator.py").split()
         # If an option is given twice, the later one counts.
         peers = dict(zip(words, words[1:]))["--peers"].split(",")
-        assert all(address.startswith(PUBLIC) for address in peers), peers
+        assert all(address.startswith(TAILSCALE) for address in peers), peers
 
 
 def test_rented_containers_come_back_after_a_restart():
