@@ -373,16 +373,19 @@ def test_a_node_with_another_token_is_reported():
     assert any(LOCKED in " ".join(item["evidence"]) for item in findings(done, "TOKEN_MISMATCH")), done.said[-8000:]
 
 
-def test_a_leader_with_another_token_is_reported_as_disconnected():
-    """No check can read the token of an unmanaged node."""
+def test_a_leader_with_another_token_is_reported():
     reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", "only-on-the-mac")
     try:
         wait_until(lambda: MAC in leaders() and not any(health(name).get("leader_id") for name in VOTERS))
+        # Until then, a disconnected node is taken to be starting.
+        wait_until(lambda: health(MAC).get("uptime_seconds", 0) > inventory.JOIN_GRACE)
         done = run(DIAGNOSE)
     finally:
         reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", "")
     wait_until(lambda: {health(name).get("leader_id") for name in (MAC, *VOTERS)} == {MAC})
     assert not done.report["after"]["nodes"][MAC]["connected"], done.said[-8000:]
+    assert findings(done, "TOKEN_MISMATCH"), done.said[-8000:]
+    assert f"{MAC} responds, but exchanges no heartbeats" in done.said, done.said[-8000:]
 
 
 def test_undoing_all_runs_leaves_the_original_hosts_file_on_every_node(original_hosts_file):

@@ -14,8 +14,8 @@ Cause = t.Literal[
     "SEEDS_UNREACHABLE.timed_out", "SEED_DEAD.wrong_address", "SEED_DEAD.node_is_down", "SEEDS_REFUSED",
     "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
     "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
-    "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "SEED_RETIRED.listed", "SEED_RETIRED.dialled",
-    "SEED_RETIRED.private",
+    "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks", "TOKEN_MISMATCH.unmanaged_differs",
+    "SEED_RETIRED.listed", "SEED_RETIRED.dialled", "SEED_RETIRED.private",
     "PORT_OPEN", "SEED_FOREIGN", "PORT_CLOSED.tailscale", "PORT_PUBLIC.closable", "PORT_PUBLIC.stays",
 ]  # fmt: skip
 
@@ -247,6 +247,15 @@ CAUSES: dict[Cause, Entry] = {
         "An unmanaged node lacks the cluster token",
         "Runs can't configure <nodes>. Set the other nodes' token there, restart it, then check.",
         first=DIAGNOSE,
+        fails_run=True,
+    ),
+    "TOKEN_MISMATCH.unmanaged_differs": Entry(
+        "critical",
+        "An unmanaged node probably has another cluster token",
+        "Runs can't read the token of <machine>. Set the other nodes' token there, restart it, then check.",
+        "If the tokens are equal, check that <machine> has a running node among its seeds.",
+        first=DIAGNOSE,
+        headline="<machine> responds, but exchanges no heartbeats. It probably has another cluster token.",
         fails_run=True,
     ),
 }

@@ -11,7 +11,7 @@ from ....module_utils._ringrift.layout import DOTENV_FILES
 from ..._base import _text
 from ..._base._command import Command
 from ..._facts._facts import Observations, has_code
-from ..._facts._tokens import NO_TOKEN, tokens_in_use, with_likely_values
+from ..._facts._tokens import NO_TOKEN, SOME_TOKEN, tokens_in_use, with_likely_values
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from .._view import ClusterView
@@ -23,7 +23,9 @@ def find(view: ClusterView) -> list[Finding]:
     """Report that the nodes have different tokens, or that only some have one. A run needs the token to repair that."""
     tokens = tokens_in_use(view.active, view.not_expected)
     if len(set(with_likely_values(tokens).values())) < 2:
-        return []
+        return [
+            _suspect_token(name) for name in sorted(tokens) if tokens[name] == SOME_TOKEN and _is_isolated(name, view)
+        ]
     evidence, leader = _evidence(tokens), view.cluster["preferred_leader"]
     with_token = sorted(name for name, token in tokens.items() if token != NO_TOKEN)
     lacking = [name for name in sorted(tokens) if name not in with_token and not view.is_managed(name)]
@@ -39,6 +41,24 @@ def find(view: ClusterView) -> list[Finding]:
         names = {"nodes": _text.join_names(lacking, 3)}
         return [_findings.make("TOKEN_MISMATCH.unmanaged_lacks", None, evidence, names)]
     return [finding if view.context.token_given else {**_findings.without_repair(finding), "missed": True}]
+
+
+def _is_isolated(name: str, view: ClusterView) -> bool:
+    """Return whether an unmanaged node responds, but exchanges no heartbeats with nodes that are connected.
+
+    No check can read such a node's token, and RingRift does not log a rejected heartbeat, so this is the only sign.
+    """
+    own, report = view.views.get(name), view.report_of(name)
+    if view.is_managed(name) or name not in view.disconnected or not (own and own["answers"] and report):
+        return False
+    is_starting = (report["uptime_seconds"] or 0.0) < view.settings["p2p_join_grace"]
+    receives_heartbeats = any(peer["moved"] for peer in own["peers"].values())
+    return view.state["connected"] > 1 and not is_starting and not receives_heartbeats
+
+
+def _suspect_token(name: str) -> Finding:
+    evidence = [f"{name} responds and requires a token, but no heartbeat arrives in either direction"]
+    return _findings.make("TOKEN_MISMATCH.unmanaged_differs", None, evidence, {"machine": name})
 
 
 def _search_command(nodes: t.Sequence[str], observations: Observations) -> Command | None:

@@ -9,6 +9,7 @@ import shlex
 import subprocess
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process import fingerprint
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.cluster import _tokens
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline
@@ -62,6 +63,42 @@ def test_a_leader_that_alone_lacks_the_token_has_to_be_changed_by_hand():
     judgement = judge(cluster_with(False, TOKEN), cluster_token=TOKEN)
     (finding,) = mismatches(judgement)
     assert not finding["repairable"] and f"Runs can't configure {MAC}" in finding["remedy"] and not judgement["act"]
+
+
+def with_isolated_mac(uptime=3600.0, token=TOKEN):
+    """Return a cluster whose Mac responds, but neither sends nor receives heartbeats."""
+    cluster = cluster_with(bool(token), token).follow(None)
+    cluster.mac["peers"] = {}
+    for seen in cluster.all():
+        seen["view"]["peers"][MAC] = {"moved": False, "silent": True, "quiet_for": None}
+        seen["self_reports"] = {MAC: self_report.summarize({"uptime_seconds": uptime}, {}, None)}
+    return cluster
+
+
+def test_a_leader_that_exchanges_no_heartbeats_is_suspected_of_another_token():
+    judgement = judge(with_isolated_mac())
+    (finding,) = mismatches(judgement)
+    assert finding["cause_name"] == "TOKEN_MISMATCH.unmanaged_differs"
+    assert _headline.lines(report_of(judgement))[0].startswith(f"{MAC} responds, but exchanges no heartbeats")
+    assert not judgement["act"]
+
+
+def test_the_token_is_not_suspected_while_the_leader_starts_or_if_there_is_none():
+    assert not mismatches(judge(with_isolated_mac(uptime=5.0)))
+    assert not mismatches(judge(with_isolated_mac(token=None)))
+
+
+def test_the_token_is_not_suspected_if_the_leader_receives_heartbeats():
+    cluster = with_isolated_mac()
+    cluster.mac["peers"] = {WORKER: {"moved": True, "silent": False, "quiet_for": 3.0}}
+    assert not mismatches(judge(cluster))
+
+
+def test_the_token_is_not_suspected_if_no_node_receives_heartbeats():
+    cluster = with_isolated_mac()
+    for seen in cluster.all():
+        seen["view"]["peers"] = dict.fromkeys(seen["view"]["peers"], seen["view"]["peers"][MAC])
+    assert not mismatches(judge(cluster))
 
 
 @pytest.mark.parametrize(
