@@ -24,7 +24,7 @@ URL = f"git://{ADDRESS}/ringrift"
 IGNORED = ("__pycache__", ".env.local", "config", "data", "logs", "models", "p2p_state", "venv")
 SEED_LIST = "scripts/p2p/managers/initialization_manager.py"
 # The stand-in imitates RingRift's code of this day. A fixed date also gives every lab the same commit.
-DATE = "2027-01-02T00:00:00Z" if IS_TODAY else "2026-03-11T00:00:00Z"
+DATE = f"{os.environ.get('LAB_FIELD_DATE') or ('2027-01-02' if IS_TODAY else '2026-03-11')}T00:00:00Z"
 
 
 def git(*arguments: str) -> str:
