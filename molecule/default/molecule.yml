@@ -5,5 +5,6 @@
 # From empty machines to a cluster: three voters with systemd, and a rented container without it.
 provisioner:
   env:
+    LAB_FIELD_SCALE: "0.02"
     LAB_NODES: &nodes hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 vast-30274241
     LAB_EMPTY: *nodes

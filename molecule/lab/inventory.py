@@ -33,6 +33,7 @@ JOIN_GRACE = 30
 FIELD_SETTINGS = {
     "orchestrator_disable_rivals": True,
     "p2p_window": max(4, round(330 * FIELD_SCALE)),
+    "p2p_stable_for": round(200 * FIELD_SCALE),
     "p2p_timeout": 300,
     "p2p_join_timeout": 90,
 }

@@ -8,6 +8,7 @@
 provisioner:
   env:
     LAB_MAC: "1"
+    LAB_FIELD_SCALE: "0.02"
     LAB_NODES: mac-studio hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-h100-3 vultr-a100-20gb lambda-gh200-5 vast-30274241
     LAB_FIELD_COORDINATORS: mac-studio
     LAB_FIELD_PYSYNCOBJ: >-

@@ -8,6 +8,7 @@
 provisioner:
   env:
     RINGRIFT_CLUSTER_AUTH_TOKEN_FILE: ${MOLECULE_PROJECT_DIRECTORY}/.work/lab${RINGRIFT_LAB}/cluster_auth_token
+    LAB_FIELD_SCALE: "0.03"
     LAB_NODES: >-
       hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-h100-3 vultr-a100-20gb
       nebius-h100-1 lambda-gh200-1 lambda-gh200-5 lambda-gh200-9 vast-30274241

@@ -5,6 +5,7 @@
 # RingRift's voters read their list when they start, so a change of the list restarts them under the guard.
 provisioner:
   env:
+    LAB_FIELD_SCALE: "0.02"
     LAB_NODES: >-
       hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 nebius-h100-3 vultr-a100-20gb
       hetzner-cpu3 vultr-a100-40gb
