@@ -11,7 +11,7 @@ from ansible.errors import AnsibleError
 from ..module_utils._generation.restored_state import Retained
 from ..module_utils._observation.schema import Observation
 from ..module_utils._release.environment_update import NextEnvironment
-from ..plugin_utils._base import _changes, _failure_causes, _text
+from ..plugin_utils._base import _failure_causes, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._network_archive import Archive
 from ..plugin_utils._base._task_results import UpdatePreview
@@ -22,6 +22,7 @@ from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.calls import _modules
 from ..plugin_utils._run.calls._node_action import module_caller
 from ..plugin_utils._run.check import _open_ports, _probe_plan
+from ..plugin_utils._run.plan import _environments
 from ..plugin_utils._run.request import _task_context
 from . import node_info
 
@@ -95,7 +96,7 @@ class ActionModule(node_info.ActionModule):
             # They depend on the plan, so only the preparation can check the node.
             return None
         # The setting may name the base of the environment that a run has built.
-        python = None if python == software["base_python"] else python
+        named_base, python = (python, None) if python == software["base_python"] else (None, python)
         arguments: CheckoutArguments = {
             "path": str(software["path"]),
             "revision": offered["revision"],
@@ -121,8 +122,8 @@ class ActionModule(node_info.ActionModule):
         # The node's result becomes a part of the plan, so it is validated.
         if environment := checked(found.get("environment"), NextEnvironment):
             preview["environment"], attempt = environment, state.node(task_vars["inventory_hostname"]).installation
-            if not environment["is_built"] and (attempt.get("failed") or attempt.get("unreachable")):
-                preview["error"] = _text.one_line(_changes.failure_reason(attempt))
+            if obstacle := _environments.obstacle(environment, named_base, attempt):
+                preview["error"] = obstacle
             elif not environment["is_built"]:
                 preview["build"] = {**arguments}
         return preview

@@ -111,8 +111,8 @@ done_kinds:
   elements: dict
   version_added: 1.7.0
 environment:
-  description: The C(target) to which C(venv) has to link with the revision, whether it C(is_built) already, and whether
-    that C(sets_aside) the environment of an earlier release.
+  description: The C(target) to which C(venv) has to link with the revision, whether it C(is_built) already, whether it
+    C(changes_python), and whether it C(sets_aside) the environment of an earlier release.
   returned: if the revision needs another environment
   type: dict
   version_added: 4.0.0

@@ -24,12 +24,6 @@ if t.TYPE_CHECKING:
 
 # An installation needs git, and RingRift's orchestrator runs the others.
 PROGRAMS = ("git", "lsof", "pgrep", "rsync")
-# The images of GPU providers have PyTorch in one of the first five.
-_INTERPRETERS = (
-    "/usr/bin/python3", "/usr/local/bin/python3", "/opt/conda/bin/python", "/venv/main/bin/python",
-    "/opt/torch/.venv/bin/python", "/usr/bin/python3.[1-9][0-9]", "/usr/local/bin/python3.[1-9][0-9]",
-    "/opt/conda/envs/*/bin/python",
-)  # fmt: skip
 
 
 def is_unfinished(node: ObservedNode) -> bool:
@@ -51,11 +45,10 @@ def probe(node: ObservedNode) -> EmptyMachine:
     requested = filter(None, [node.parameters.get("python"), *map(node.files.expand, activated)])
     # The environment of an unfinished installation is not the machine's.
     paths = [path for path in requested if path.startswith("/") and not path.startswith(f"{node.path}/")]
-    paths += [path for pattern in _INTERPRETERS for path in node.files.glob(pattern)]
     root = (node.path or "").removesuffix("/ai-service")
     return {
         "missing_programs": [name for name in PROGRAMS if not host.find_program(node, name)],
-        "pythons": list(filter(None, (installed.describe_python(node.files, path) for path in dict.fromkeys(paths)))),
+        "pythons": installed.machine_pythons(node.files, paths),
         "is_unfinished": is_unfinished(node),
         "unknown_files": unknown_files(node.files, root, node.path)[:3] if node.path else [],
     }

@@ -28,6 +28,8 @@ class NextEnvironment(t.TypedDict):
     is_built: bool
     # The current one is from a release before 4.0.0, so its processes would see the new packages.
     sets_aside: bool
+    # The current one's interpreter does not suit the commit.
+    changes_python: bool
 
 
 def is_managed(folder: str, interpreter: str) -> bool:
@@ -40,7 +42,7 @@ def is_managed(folder: str, interpreter: str) -> bool:
 def recipe_for(folder: str, names: t.Sequence[str], read_file: ReadFile, gpus: Gpus) -> Recipe | None:
     """Return the recipe for the commit that `read_file` reads, or None if the current environment suits it.
 
-    The choice of Python and of the machine's PyTorch stays, because the GPU may be too busy to test it again.
+    While the Python suits, it stays with the machine's PyTorch, because the GPU may be too busy for another test.
     """
     node, current = Files(), f"{folder}/{ENVIRONMENT}"
     packages = new_environment.read_packages(names, read_file, folder)
@@ -52,7 +54,7 @@ def recipe_for(folder: str, names: t.Sequence[str], read_file: ReadFile, gpus: G
     is_fitting = pythons.choose(candidates, required, is_named=True) is not None
     if is_fitting and new_environment.has_packages(current, packages, bool(torch_folder)):
         return None
-    return Recipe(packages, required, candidates, is_fitting, gpus)
+    return Recipe(packages, required, candidates if is_fitting else installed.machine_pythons(node), is_fitting, gpus)
 
 
 def describe(folder: str, recipe: Recipe) -> NextEnvironment:
@@ -64,7 +66,12 @@ def describe(folder: str, recipe: Recipe) -> NextEnvironment:
             "or wait for it, then repeat the run"
         )
     path = new_environment.path_of(pathlib.Path(folder, STORE), recipe)
-    return {"target": f"{STORE}/{path.name}", "is_built": new_environment.is_finished(path), "sets_aside": sets_aside}
+    return {
+        "target": f"{STORE}/{path.name}",
+        "is_built": new_environment.is_finished(path),
+        "sets_aside": sets_aside,
+        "changes_python": not recipe.is_python_named,
+    }
 
 
 def build(repository: Repository, recipe: Recipe) -> Environment:

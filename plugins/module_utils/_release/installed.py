@@ -22,6 +22,12 @@ from .layout import EMBEDDED_MARKER, UV_PROGRAM
 from .pythons import MachinePython
 
 INTERPRETER_TIMEOUT = 15.0
+# The images of GPU providers have PyTorch in one of the first five.
+_INTERPRETERS = (
+    "/usr/bin/python3", "/usr/local/bin/python3", "/opt/conda/bin/python", "/venv/main/bin/python",
+    "/opt/torch/.venv/bin/python", "/usr/bin/python3.[1-9][0-9]", "/usr/local/bin/python3.[1-9][0-9]",
+    "/opt/conda/envs/*/bin/python",
+)  # fmt: skip
 IMPORT_TIMEOUT = 30.0
 # This timeout is for git commands that query the remote.
 REMOTE_TIMEOUT = 15.0
@@ -323,6 +329,12 @@ def interpreter(
                 if executable.startswith("/") and files.is_executable(executable):
                     return executable
     return None
+
+
+def machine_pythons(files: Files, first: t.Iterable[str] = ()) -> list[MachinePython]:
+    """Return the interpreters that work: those at the `first` paths, and then those in the usual places."""
+    paths = [*first, *(path for pattern in _INTERPRETERS for path in files.glob(pattern))]
+    return list(filter(None, (describe_python(files, path) for path in dict.fromkeys(paths))))
 
 
 def describe_python(files: Files, path: str) -> MachinePython | None:

@@ -6,8 +6,11 @@
 import typing as t
 
 from ....module_utils._observation.schema import Observation
+from ....module_utils._release.environment_update import NextEnvironment
 from ....module_utils._release.new_environment import Gpus
+from ..._base import _changes, _text
 from ..._base._host import Host
+from ..._base._task_results import InstallResult
 from ..._desired._types import CodeUpdate
 from ..._diagnosis.node import _gpus
 from ..._facts import _services
@@ -23,6 +26,21 @@ def builds(survey: Survey, updates: t.Mapping[str, CodeUpdate]) -> dict[str, dic
         if preview and "build" in preview and update["due"] and preview["revision"] == update["revision"]:
             found[name] = {**preview["build"], "gpus": gpus(survey.cluster["hosts"][name], survey.observations[name])}
     return found
+
+
+def obstacle(environment: NextEnvironment, named_base: str | None, attempt: InstallResult) -> str:
+    """Return why a node can't get an update's environment, or an empty string.
+
+    `named_base` is `orchestrator_python`, if that names the base of the current one. `attempt` is this run's build.
+    """
+    if named_base and environment["changes_python"]:
+        # Beside another base, the setting would select the interpreter itself, which has no packages.
+        return (
+            f"orchestrator_python names {named_base}, which does not meet the commit's requires-python. Remove that "
+            "setting, so that the update chooses a Python"
+        )
+    has_failed = not environment["is_built"] and (attempt.get("failed") or attempt.get("unreachable"))
+    return _text.one_line(_changes.failure_reason(attempt)) if has_failed else ""
 
 
 def gpus(host: Host, observation: Observation) -> Gpus:

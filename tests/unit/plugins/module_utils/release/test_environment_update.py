@@ -16,7 +16,12 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request, new_checkout
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import (
+    checkout_request,
+    installed,
+    new_checkout,
+    pythons,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import (
     BASE_PYTHON,
@@ -25,7 +30,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout impor
     STORE,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import survival
-from ansible_collections.ringrift.p2p.tests.support.rented_machine import NUMPY, Machine, git, write_files
+from ansible_collections.ringrift.p2p.tests.support.rented_machine import NUMPY, Machine, git, program, write_files
 
 SITUATION = {"answered": True, "changes": ["code"]}
 
@@ -162,6 +167,19 @@ def test_comments_and_the_pin_of_a_pytorch_that_the_machine_provides_need_no_env
     result = node.fetch(node.commit(files))
     assert result["changed"]
     assert "environment" not in result
+
+
+def test_a_commit_that_needs_another_python_gets_one_of_the_machine(node, monkeypatch):
+    assert not node.fetch(node.next, check_mode=True)["environment"]["changes_python"]
+    # The current base is a wrapper that reports an older version.
+    base = program(node.folder / "older", f"{sys.executable} \"$@\" | sed 's/{node.python['version']}/3.9.0/'")
+    (node.link / BASE_PYTHON).write_text(base)
+    monkeypatch.setattr(installed, "_INTERPRETERS", [sys.executable])
+    monkeypatch.setattr(pythons, "PYTHONS_WITH_WHEELS", ">=3.10")
+    commit = node.commit({"pyproject.toml": 'requires-python = ">=3.10"'})
+    assert node.fetch(commit, check_mode=True)["environment"]["changes_python"]
+    node.update(commit)
+    assert (node.link / BASE_PYTHON).read_text().strip() == sys.executable
 
 
 def test_a_failed_build_leaves_the_node_as_it_is(node):

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _checkout_update
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _restart_effects
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _environments, _restart_effects
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support.checkout_updates import (
@@ -169,6 +169,15 @@ def test_only_nodes_that_get_the_commit_and_lack_its_environment_build_one(obser
         unbuilt: {"path": "/ai-service", "gpus": judgement["nodes"][unbuilt]["fetches"]["gpus"]}
     }
     assert list(judgement["refused"]) == [failed]
+
+
+@pytest.mark.parametrize(
+    ("changes_python", "named_base", "is_refused"),
+    [(True, "/usr/bin/python3.11", True), (True, None, False), (False, "/usr/bin/python3.11", False)],
+)
+def test_an_update_never_replaces_the_python_that_the_operator_has_named(changes_python, named_base, is_refused):
+    environment = {**preview()["environment"], "changes_python": changes_python}
+    assert ("Remove that setting" in _environments.obstacle(environment, named_base, {})) == is_refused
 
 
 @pytest.mark.parametrize("sets_aside", [False, True])
