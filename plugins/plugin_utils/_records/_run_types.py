@@ -419,6 +419,8 @@ class OptionalPart(t.TypedDict, total=False):
     # The arguments of `orchestrator_checkout` for each node that needs another environment before an update begins.
     builds: dict[str, dict[str, object]]
     founding: Founding
+    # In a new cluster's second pass, the Mac starts between the preparation and the first wave.
+    mac_start: MacStart
     # No managed node has ever started.
     is_new_cluster: bool
     # The file on the controller that has the token, for nodes without `orchestrator_cluster_token`.

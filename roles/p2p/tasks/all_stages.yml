@@ -12,6 +12,11 @@
 - name: Prepare
   ansible.builtin.include_tasks: prepare.yml
 
+- name: Start the leader
+  ansible.builtin.include_tasks: start_mac.yml
+  run_once: true
+  when: p2p_judged.mac_start is defined and p2p_judged.act and not p2p_stopped
+
 - name: Restart
   ansible.builtin.include_tasks: restart.yml
   when: p2p_judged.act

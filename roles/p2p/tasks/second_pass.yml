@@ -10,6 +10,7 @@
   register: __p2p_token_created
   when: __p2p_judged.founding.new_token_file | default(none) is not none
 
+# A new cluster's Mac starts later, right before its nodes. Nobody leads, so this needs no lease.
 - name: Start the leader
   ringrift.p2p.run_step:
     step: start_leader
@@ -18,6 +19,7 @@
   register: __p2p_leader_started
   when:
     - __p2p_judged.founding.mac | default(none) is not none
+    - __p2p_judged.is_new_cluster is not defined
     - __p2p_token_created is succeeded
 
 - name: Remember the first pass

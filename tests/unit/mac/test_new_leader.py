@@ -36,6 +36,7 @@ def test_a_mac_with_its_checkout_and_environment_is_ready(new_mac):
     assert (controller.code.commit, controller.code.problem) == (new_mac.first_commit, None)
     assert (controller.code.origin["url"], controller.code.origin["subfolder"]) == (str(new_mac.origin), "ai-service")
     assert (controller.leader.obstacles, controller.leader.leftovers) == ([], [])
+    assert controller.leader.next_version == f"main@{new_mac.first_commit[:7]}"
     assert controller.token_file == str(new_mac.home / "Library/Application Support/RingRift/cluster_auth_token")
 
 

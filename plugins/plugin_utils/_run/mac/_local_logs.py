@@ -41,7 +41,7 @@ def read(home: str) -> dict[str, LocalLog]:
         logs[node] = _read_in_time(list(dict.fromkeys(node_paths)))._replace(
             is_running=is_running,
             is_waiting=not is_running and node in map(_agent_prefix.checked_node, lines),
-            next_version=None if is_running else _next_version(own[0].service_folder),
+            next_version=None if is_running else next_version(own[0].service_folder),
             environments=[agent.environment for agent in own],
             switches={name: value for agent in own for name, value in _local_agents.work_switches(agent).items()},
             self_updates=[place for agent in (*own, *watchdogs) for place in _local_agents.self_updates(agent)],
@@ -49,7 +49,8 @@ def read(home: str) -> dict[str, LocalLog]:
     return {**logs, UNKNOWN_NODE: LocalLog(error=error)} if error else logs
 
 
-def _next_version(folder: str) -> str | None:
+def next_version(folder: str) -> str | None:
+    """Return the version text that the orchestrator in a folder reports after its next start."""
     try:
         return Checkout(folder).version_text()
     except ReleaseError:

@@ -34,8 +34,9 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
         # An idle run does not spend time on the Mac.
         is_task = _mac_plan.may_need_repair(run_plan, first_plan) or _mac_plan.may_need_repair(run_plan, run_plan)
     is_allowed = not state.continues or (state.request.traits.updates and "branch" in first_plan)
-    # The Mac gets its first start between the passes.
-    return is_task and is_allowed and "founding" not in run_plan and bool(state.setup["heard"])
+    # The Mac's first start is a step of its own.
+    is_first_start = "founding" in run_plan or "mac_start" in run_plan
+    return is_task and is_allowed and not is_first_start and bool(state.setup["heard"])
 
 
 def _only_repairs(state: RunState) -> bool:

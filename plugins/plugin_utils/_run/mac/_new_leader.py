@@ -24,7 +24,7 @@ from ..._hosts_file._types import Cluster
 from ..._records._run_types import MacStart
 from ..request import _controller
 from ..request._controller import Code, Controller, LocalLeader
-from . import _agent_prefix, _agent_setup, _local_agents, _local_mac, _mac_code
+from . import _agent_prefix, _agent_setup, _local_agents, _local_logs, _local_mac, _mac_code
 from ._local_agents import Agent
 
 LABEL = "com.ringrift.p2p"
@@ -98,7 +98,8 @@ def _read_leader(host: Host, folder: str, controller: Controller, may_run_code: 
     saved = [pattern.removesuffix("/*") for pattern in layout.SAVED_STATE if glob.glob(pattern, root_dir=folder)]
     move = f'cd {shlex.quote(folder)} && mv {" ".join(saved)} "$(mktemp -d ../old-cluster-state.XXXX)"'
     leftovers = [f"it has the saved peers and jobs of a former cluster. Run `{move}`"] if saved else []
-    return LocalLeader(name, own is not None, False, folder, python, obstacles, leftovers)
+    version = _local_logs.next_version(own.service_folder if own else folder)
+    return LocalLeader(name, own is not None, False, folder, python, obstacles, leftovers, version)
 
 
 def _why_unusable(agent: Agent, own: Agent | None, controller: Controller) -> str | None:

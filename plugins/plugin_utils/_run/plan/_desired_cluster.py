@@ -149,8 +149,7 @@ def _cluster_plan(survey: Survey) -> ClusterPlan:
         "limited": any(_providers.is_managed(survey.cluster["hosts"][name]) for name in outside_limit),
     }
     move = survey.mac_move
-    if move and move.takes_over:
-        options["taking_over"] = move.name
+    options["taking_over"] = move.name if move and move.takes_over else survey.starting_mac
     plan = _inputs.make_plan(survey.cluster, survey.observations, options)
     if move and not move.takes_over:
         plan["stepping_down"] = move.name

@@ -35,10 +35,12 @@ def applied(run_plan: RunPlan, survey: Survey, desired: DesiredCluster) -> tuple
     if not is_due(survey, desired):
         return _with_first_agent(run_plan, survey, desired)
     run_plan = {**run_plan, "is_new_cluster": True}
+    founding = _founding(survey, desired)
     if is_second_pass:
+        if survey.starting_mac and founding["mac"] and not founding["new_token_file"]:
+            return {**run_plan, "mac_start": founding["mac"]}, []
         is_ready = leader in desired.nodes or survey.preferred_leader_runs
         return run_plan, [] if is_ready else [f"No node was started, because the leader {leader} does not run."]
-    founding = _founding(survey, desired)
     problems = [*_of_machines(survey, desired), *_of_leader(survey, leader), *_of_token(survey, desired, founding)]
     if problems:
         advice = "Do all of this, and run the set-up"

@@ -179,6 +179,13 @@ class Survey(t.NamedTuple):
         return bool((view and view["answers"]) or (mac and mac.is_running))
 
     @property
+    def starting_mac(self) -> str | None:
+        """Return the Mac that this pass starts as the leader of a new cluster, right before the nodes."""
+        mac, is_second_pass = self.inputs.controller.leader, self.inputs.installed is not None
+        is_due = is_second_pass and not self.inputs.final and self.is_new_cluster and not self.preferred_leader_runs
+        return mac.name if mac and is_due else None
+
+    @property
     def retained(self) -> list[Retained]:
         """Return what a rollback leaves as it is. While the voters have a newer hosts file, nothing writes it."""
         return ["code", "hosts_file"] if self.traits.uninstalls else ["hosts_file"] if self.older_file else []
@@ -319,6 +326,8 @@ def _leaders_version(
     text = _version_text.reported(name, observations)
     text = text or (observations[name]["orchestrator"]["version"] if name in observations else None)
     text = text or (inputs.local_logs[name].next_version if name in inputs.local_logs else None)
+    mac = inputs.controller.leader
+    text = text or (mac.next_version if mac and mac.name == name else None)
     return _version_text.parse(text) if text else _version_text.of_most_checkouts(observations)
 
 

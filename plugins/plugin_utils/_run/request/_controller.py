@@ -40,6 +40,8 @@ class LocalLeader(t.NamedTuple):
     # Why it could not start, and what it has saved of a former cluster. Each sentence has its remedy.
     obstacles: t.Sequence[str]
     leftovers: t.Sequence[str]
+    # The version text that it reports once it has started.
+    next_version: str | None = None
 
 
 class Controller(t.NamedTuple):
@@ -78,7 +80,12 @@ def create_token(path: str, token: str) -> None:
     os.makedirs(os.path.dirname(path) or ".", 0o700, exist_ok=True)
     with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as stream:
         stream.write(f"{token.strip() or secrets.token_hex(32)}\n")
-        os.close(os.open(f"{path}{_UNUSED}", os.O_WRONLY | os.O_CREAT, 0o600))
+        mark_token_unused(path)
+
+
+def mark_token_unused(path: str) -> None:
+    """Record that no cluster has run with the token. Raises OSError."""
+    os.close(os.open(f"{path}{_UNUSED}", os.O_WRONLY | os.O_CREAT, 0o600))
 
 
 def mark_token_used(path: str) -> None:

@@ -12,7 +12,7 @@ from ....module_utils._node.records import empty_record
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from ..._desired import _ports
-from ..._records._run_types import MacPlan
+from ..._records._run_types import MacPlan, MacStart
 from .._state import RunState
 from ..mac import _mac_restart, _new_leader
 from ..request import _controller, _task_context
@@ -32,14 +32,22 @@ class CreateToken(_task_context.RunAction):
 
 
 class StartLeader(_task_context.RunAction):
-    """Starts the Mac's orchestrator, with a new agent if it has none. Nobody leads, so that needs no lease."""
+    """Starts the Mac's orchestrator, with a new agent if it has none."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
-        state, source = RunState.load(task_vars), _task_context.hosts_file_path(self, task_vars)
-        start, settings, done = state.plan["founding"]["mac"], state.setup["settings"], []
+        state = RunState.load(task_vars)
+        start = state.plan.get("mac_start") or state.plan["founding"]["mac"]
         if start is None:
             return {"changed": False}
-        name = start["name"]
+        result = self._start(start, state, task_vars)
+        if result.get("failed") and "mac_start" in state.plan and "token_file" in state.plan:
+            # No node starts, so the run removes the token from them, and the next one has to accept it again.
+            _controller.mark_token_unused(state.plan["token_file"])
+        return result
+
+    def _start(self, start: MacStart, state: RunState, task_vars: Variables) -> ActionResult:
+        name, settings, done = start["name"], state.setup["settings"], []
+        source = _task_context.hosts_file_path(self, task_vars)
         try:
             if not start["has_agent"]:
                 keeps_healers = bool(self._switch(task_vars, "orchestrator_remote_healers"))
@@ -50,7 +58,7 @@ class StartLeader(_task_context.RunAction):
                 done.append(f"wrote the agent {_new_leader.write_agent(start, keeps_healers, kept)}")
             content, modified = _regular_file.read(source).decode(), os.path.getmtime(source)
         except OSError as exc:
-            raise AnsibleActionFail(f"{name} can't be started: {exc}") from exc
+            return {"failed": True, "msg": f"{name} can't be started: {exc}"}
         plan: MacPlan = {**empty_record(MacPlan), "port": start["port"], "leader": name}
         plan["hosts_source"]["modified"], plan["autostart"] = (
             modified,
@@ -65,7 +73,7 @@ class StartLeader(_task_context.RunAction):
                 "run_id": state.setup["run"]["id"],
                 "lock": f"{os.path.expanduser(settings['p2p_lease_path'])}.mac",
                 "timeout": settings["p2p_timeout"],
-                # Its auto-deployer is already at work, and the second pass shows whether it stays up.
+                # Its auto-deployer is already at work, and the verification shows whether it stays up.
                 "stable_for": 0.0,
             }
         )

@@ -192,6 +192,24 @@ def test_the_leader_starts_first_and_new_nodes_start_without_raft(rented):
     assert "RAFT_ELECTS" not in {finding["code"] for finding in plan["before"]["findings"]}
 
 
+def test_the_second_check_precedes_the_macs_start_and_plans_for_it_as_the_leader(rented):
+    for item in install(rented, *NODES).values():
+        item["observation"]["orchestrator"]["version"] = "main@aaaaaaa"
+    controller = WITH_TOKEN._replace(leader=THIS_MAC._replace(next_version="main@aaaaaaaaa"))
+    plan = set_up(rented, hosts(MAC), controller, installed={})
+    assert (plan["mac_start"]["name"], plan["mac_start"]["token_file"]) == (MAC, FILE)
+    assert plan["waves"] == [sorted(NODES)]
+    for work in plan["nodes"].values():
+        assert work["planned"]["without_raft"]
+        assert work["fetches"]["id_length"] == 9
+
+
+def test_nothing_starts_if_the_macs_token_could_not_be_created(rented):
+    plan = set_up(install(rented, *NODES), hosts(MAC), CONTROLLER._replace(leader=THIS_MAC), installed={})
+    assert plan["refusals"] == [f"No node was started, because the leader {MAC} does not run."]
+    assert "mac_start" not in plan
+
+
 def test_only_a_node_that_has_never_started_ignores_the_command_of_a_running_process(rented):
     def first_starts(plan):
         entries = (entry for work in plan["nodes"].values() for entry in work["files"])
