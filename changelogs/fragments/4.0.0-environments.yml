@@ -7,6 +7,7 @@ minor_changes:
     together, also in a rollback. The ``venv`` that 3.0.0 has built is kept in ``.managed-venvs/original``, and returns in an undo.
   - An installation clones without the contents of old commits, and shows each machine's stage. The plan's estimate includes it.
   - A node's first start has no soak, so one set-up with ``orchestrator_autostart`` builds a cluster and switches work on without that wait.
+  - A new cluster's nodes start right after the Mac, without a check in between.
 bugfixes:
   - An installation chooses the build of PyTorch from the driver and the architecture before it downloads anything, or names the driver that is
     needed.

@@ -10,7 +10,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_agents, _local_mac, _new_leader
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _controller, _inputs
-from ansible_collections.ringrift.p2p.tests.support import healthy
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.steps import _found_cluster
+from ansible_collections.ringrift.p2p.tests.support import acts, healthy
 from ansible_collections.ringrift.p2p.tests.unit.mac.dummy_mac import ADDRESS
 
 
@@ -103,3 +104,16 @@ def test_the_new_agent_names_the_tokens_file_and_replaces_no_other(new_mac):
     assert [agent.environment[name] for name in (launch.RAFT_VARIABLE, *launch.HEALER_SWITCHES)] == ["false", "0", "0"]
     with pytest.raises(FileExistsError):
         _new_leader.write_agent(start, keeps_healers=False)
+
+
+def test_a_mac_that_can_not_start_leaves_the_token_to_the_next_run(new_mac, monkeypatch):
+    path = read(new_mac).token_file
+    _controller.create_token(path, "")
+    _controller.mark_token_used(path)
+    start = {"name": new_mac.name, "has_agent": True}
+    state = acts.state({"mac_start": start, "token_file": path})
+    monkeypatch.setattr(_found_cluster.RunState, "load", lambda _variables: state)
+    monkeypatch.setattr(_found_cluster._task_context, "hosts_file_path", lambda *_words: str(new_mac.home / "missing"))
+    result = _found_cluster.StartLeader.__new__(_found_cluster.StartLeader).compute_result({})
+    assert result["msg"].startswith(f"{new_mac.name} can't be started")
+    assert read(new_mac).is_token_unused
