@@ -39,6 +39,18 @@ def on(name, script):
     return containers.execute(name, "sh", "-c", script, check=False).strip()
 
 
+def as_owner(name, script):
+    """Run a script as the orchestrator's user, because a container's root can't look into other users' processes."""
+    owner = on(name, f"stat -c %U {FOLDERS[name]}")
+    return containers.execute(name, "runuser", "-u", owner, "--", "sh", "-c", script).strip()
+
+
+def listener(name):
+    """Return the PID of the process that listens on the orchestrator's port."""
+    (pid,) = set(re.findall(r"pid=(\d+)", as_owner(name, "ss -Hltnp sport 8770")))
+    return pid
+
+
 def wait_for(name, script, seconds=180):
     deadline = time.monotonic() + seconds
     while not on(name, script):
@@ -118,11 +130,11 @@ def test_the_same_command_makes_the_cluster():
 
 
 def test_a_second_run_changes_nothing():
-    processes = {name: on(name, "ss -Hltnp sport 8770") for name in NODES}
+    processes = {name: listener(name) for name in NODES}
     run = typed.run(SETUP)
     assert run.status == 0, run.said
     assert run.report["changes"] == {}, run.said
-    assert {name: on(name, "ss -Hltnp sport 8770") for name in NODES} == processes
+    assert {name: listener(name) for name in NODES} == processes
 
 
 def test_the_model_of_a_queued_training_reaches_the_leader():
@@ -148,7 +160,7 @@ def test_an_update_changes_the_environment_with_the_code_and_its_undo_restores_b
     assert "updated the code on" in run.said
     for name, environment in environments().items():
         assert environment != before[name]
-        assert environment in on(name, "ls -l /proc/$(ss -Hltnp sport 8770 | grep -oPm1 'pid=\\K[0-9]+')/fd")
+        assert environment in as_owner(name, f"ls -l /proc/{listener(name)}/fd")
     run = typed.run("ansible-playbook playbooks/rollback.yml")
     assert run.status == 0, run.said
     assert environments() == before
