@@ -3,13 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide how a run continues. Documented in the module of the same name."""
 
+import contextlib
 import hashlib
 import os
 import time
 import typing as t
 
 from ..module_utils._cluster.view import View
-from ..plugin_utils._base import _changes, _regular_file
+from ..plugin_utils._base import _changes, _ownership, _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._diagnosis import _cluster_state
@@ -19,11 +20,11 @@ from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 from ..plugin_utils._run.check import _heartbeat_wait, _probe_plan, _voter_hosts_files
 from ..plugin_utils._run.mac import _mac_outcome
-from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _waves
+from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _trainings, _waves
 from ..plugin_utils._run.request import _inputs, _leases, _pause, _stated_request, _task_context
 from ..plugin_utils._run.resume import _fulfilment
 from ..plugin_utils._run.resume._task_memory import TaskMemory
-from ..plugin_utils._run.work import _finalize, _hosts_file_sharing, _model_copies, _preparation, _soak
+from ..plugin_utils._run.work import _finalize, _hosts_file_sharing, _model_copies, _preparation, _soak, _training_turn
 
 
 class ActionModule(_task_context.RunAction):
@@ -49,6 +50,7 @@ class ActionModule(_task_context.RunAction):
             "mac_handover": lambda: _mac_outcome.handover_turn(state),
             "mac_role": lambda: {"refused": _waves.mac_failure(state)},
             "mac_confirmation": lambda: _mac_outcome.confirmation(state),
+            "trainings": lambda: self._trainings(state),
             "models": lambda: _model_copies.turn(state, _finalize.refusal(state)),
             "purge": lambda: {"nodes": _fulfilment.uninstalled_nodes(state)},
             "paused": lambda: self._count_voters(state, "paused", task_vars["hostvars"]),
@@ -90,7 +92,10 @@ class ActionModule(_task_context.RunAction):
         has_new_code = not final and any(item["offered"] or _pulled_commit.has_moved(item) for item in first_checks)
         managed = task_vars["groups"].get("p2p", ())
         others = [name for name in setup["expected"] if name in managed and name not in setup["scope"]]
-        if not has_new_code:
+        if not (
+            has_new_code
+            or _trainings.needs_all_nodes(setup["settings"], _inputs.observations(observed), setup["scope"])
+        ):
             others = _installation.nodes_to_ask(_inputs.observations(observed).values(), others, setup["voters"])
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)
         return {
@@ -134,6 +139,15 @@ class ActionModule(_task_context.RunAction):
         """Return the view of each observed node, and what is known about the others."""
         outside = _probe_plan.views_outside(setup, observed, voter_results)
         return {**outside, **_inputs.views(observed)}
+
+    def _trainings(self, state: RunState) -> ActionResult:
+        """Decide on the work for the declared trainings. The nodes' steps then share one identity of the controller."""
+        turn = _training_turn.turn(state, _finalize.refusal(state))
+        if turn and not self._task.check_mode:
+            # A step that needs it reports the error.
+            with contextlib.suppress(OSError):
+                _ownership.create_controller()
+        return turn
 
     def _pause(self, state: RunState) -> ActionResult:
         """Decide whether a pause stops the run."""

@@ -6,6 +6,7 @@
 import contextlib
 import hashlib
 import os
+import time
 import typing as t
 
 from ansible.errors import AnsibleActionFail
@@ -36,7 +37,7 @@ from ..plugin_utils._run.plan import (
     _waves,
 )
 from ..plugin_utils._run.plan._survey import EvaluationInputs, survey
-from ..plugin_utils._run.request import _command_line, _inputs, _task_context
+from ..plugin_utils._run.request import _command_line, _inputs, _saved_trainings, _task_context
 from ..plugin_utils._run.resume import _long_wait
 from ..plugin_utils._run.work import _finalize, _model_copies, _soak
 
@@ -105,6 +106,7 @@ class ActionModule(_task_context.RunAction):
             run_plan, lines = check.repair()
         else:
             run_plan, lines = check.result(), []
+        lines += run_plan["trainings"]["lines"] if check.is_first and "trainings" in run_plan else []
         output = {
             "plan_lines": lines,
             "lines": _screen.diagnosis_lines(run_plan["before"]) + lines,
@@ -258,6 +260,9 @@ class _Check:
                 _report_files.directory_of(setup["settings"]), () if state.rolls_back else ("update", "rollback")
             ),
             local_logs=_local_logs.read(os.path.expanduser("~")),
+            trainings=_saved_trainings.read(setup["settings"]),
+            run_id=setup["run"]["id"],
+            now=time.time(),
         )
 
     def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:

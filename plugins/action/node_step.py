@@ -13,6 +13,7 @@ from ..plugin_utils._run.steps import (
     _restart,
     _revert,
     _save_networks,
+    _train,
 )
 from ..plugin_utils._run.steps._dispatch import StepAction
 from . import (
@@ -50,6 +51,9 @@ class ActionModule(StepAction):
         "install": _install.Install,
         "build": _install.BuildEnvironment,
         "await_jobs": _await_jobs.AwaitJobs,
+        "install_training": _train.InstallTraining,
+        "stop_training": _train.StopTraining,
+        "start_training": _train.StartTraining,
         "save_networks": _save_networks.SaveNetworks,
         "download_models": _fetch_models.FetchModels,
         "upload_models": _fetch_models.FetchModels,

@@ -39,6 +39,7 @@ options:
       - V(mac) returns the Mac that restarts after the nodes, and V(mac_confirmation) what the nodes then confirm.
       - V(mac_handover) returns the Mac that restarts for a change of leader, and V(mac_role) why the run stops there.
       - V(cordons) returns the nodes that may claim work again.
+      - V(trainings) returns the work on the declared trainings.
       - V(models) returns the missing models that the run copies to the leader's machine.
       - V(purge) returns the nodes from which the collection has been uninstalled.
       - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
@@ -46,7 +47,7 @@ options:
     type: str
     choices:
       [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, mac, mac_confirmation,
-       mac_handover, mac_role, hosts_edit, preparation, models, cordons, purge, paused, resumed]
+       mac_handover, mac_role, hosts_edit, preparation, trainings, models, cordons, purge, paused, resumed]
     required: true
 """
 

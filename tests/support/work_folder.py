@@ -31,6 +31,10 @@ class WorkFolder:
         self.write({"models/best.pth": self.best, "metrics.jsonl": ""})
         self.stage(1, "selfplay_started")
 
+    def resume(self):
+        self.rows = [json.loads(line) for line in (self.path / "metrics.jsonl").read_text().splitlines()]
+        self.best = (self.path / "models/best.pth").read_text()
+
     def stage(self, iteration, stage, **details):
         self.write({"progress.json": {"iteration": iteration, "stage": stage, **details}})
 

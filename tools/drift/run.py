@@ -81,12 +81,15 @@ def survey(folder: Path) -> Survey:
         if text not in (words if text.isidentifier() else everything):
             gone.append(f"setting {text}")
     gone += [f"log phrase {text}" for text in texts_in(log) if text not in everything]
+    loop_options = set(FLAG.findall(files.get(layout.TRAINING_LOOP, "")))
     for text in texts_in(layout):
         is_code = text.endswith(SUFFIXES) and "/" in text
-        if not ((folder / text).exists() if is_code else text.rpartition("/")[2] in everything):
+        if re.fullmatch(r"--[\w-]+", text):
+            gone += [] if text in loop_options else [f"option of the loop {text}"]
+        elif not ((folder / text).exists() if is_code else text.rpartition("/")[2] in everything):
             gone.append(f"file {text}")
     entry_points = (text for name, text in files.items() if name in (layout.SCRIPT, "scripts/p2p/entrypoint.py"))
-    switches = {*VARIABLE.findall(orchestrator), *FLAG.findall("\n".join(entry_points))}
+    switches = {*loop_options, *VARIABLE.findall(orchestrator), *FLAG.findall("\n".join(entry_points))}
     return {"gone": sorted(gone), "routes": sorted(routes), "switches": sorted(switches)}
 
 

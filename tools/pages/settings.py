@@ -42,7 +42,8 @@ GROUPS = {
         "Restarts and jobs": "p2p_(batch|busy|soak|join_|window|answer_limit|stable_for|timeout|use_tags)",
         "Pauses, plans and leases": "p2p_(paused?_?|plan|lease_)",
         "Findings and reports": "p2p_(lag_|clock_|disk_|idle_|muted_|fail_on|reports_|evidence|run|mask_)",
-        "Scheduled checks": "p2p_(notify|heartbeat_|check_|networks_)",
+        "Trainings": "p2p_(trainings|networks_)",
+        "Scheduled checks": "p2p_(notify|heartbeat_|check_)",
     },
     "orchestrator": {
         "Software": "orchestrator_(repository|revision|requirement)",

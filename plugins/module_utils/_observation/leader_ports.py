@@ -17,9 +17,10 @@ from . import process, software
 from .observed_node import ObservedNode
 from .schema import LeaderPort
 
-TIMEOUT = 2.0
+# The second attempt lasts until the kernel has repeated a lost packet three times.
+TIMEOUT, SECOND_TIMEOUT = 2.0, 8.0
 # The listed addresses are tried, then the node's own status is read, and then all addresses are tried again.
-TOTAL_TIMEOUT = 4 * TIMEOUT
+TOTAL_TIMEOUT = 3 * TIMEOUT + SECOND_TIMEOUT
 
 
 def probe(node: ObservedNode, leaders: t.Mapping[str, t.Sequence[str]]) -> dict[str, LeaderPort]:
@@ -29,11 +30,11 @@ def probe(node: ObservedNode, leaders: t.Mapping[str, t.Sequence[str]]) -> dict[
     if proxy and not proxy.startswith("socks5"):
         return {}
     listed = {name: addresses for name, addresses in leaders.items() if name != node.node_id}
-    errors = _errors_by_name(listed, proxy)
+    errors = _errors_by_name(listed, proxy, TIMEOUT)
     if failed := [name for name in listed if errors[name]]:
         status = api.status(process.own_address(node), TIMEOUT)[1] or {}
         known = {name: list(dict.fromkeys([*listed[name], *_learned_addresses(status, name)])) for name in failed}
-        errors.update(_errors_by_name(known, proxy))
+        errors.update(_errors_by_name(known, proxy, SECOND_TIMEOUT))
     return {
         name: {"addresses": list(listed[name]), "has_proxy": bool(proxy), "errors": errors[name]} for name in listed
     }
@@ -45,8 +46,10 @@ def _proxy(node: ObservedNode) -> str:
     return {**as_environment(parse_dotenv(dotenv or "")), **node.environment}.get(PROXY_VARIABLE, "")
 
 
-def _errors_by_name(addresses: t.Mapping[str, t.Sequence[str]], proxy: str) -> dict[str, list[str]]:
-    errors = parallel.map_in_threads(lambda name: _errors(addresses[name], proxy), list(addresses), len(addresses))
+def _errors_by_name(addresses: t.Mapping[str, t.Sequence[str]], proxy: str, timeout: float) -> dict[str, list[str]]:
+    errors = parallel.map_in_threads(
+        lambda name: _errors(addresses[name], proxy, timeout), list(addresses), len(addresses)
+    )
     return dict(zip(addresses, errors))
 
 
@@ -63,18 +66,18 @@ def _learned_addresses(status: Json, name: str) -> t.Iterator[str]:
             yield address.join_host_port(host, port)
 
 
-def _errors(addresses: t.Sequence[str], proxy: str) -> list[str]:
+def _errors(addresses: t.Sequence[str], proxy: str, timeout: float) -> list[str]:
     """Try all addresses at once. Return why each attempt has failed, or an empty list if any has succeeded."""
     attempts = [(target, via) for target in addresses for via in dict.fromkeys(("", proxy))]
-    errors = parallel.map_in_threads(lambda attempt: _connect(*attempt), attempts, len(attempts))
+    errors = parallel.map_in_threads(lambda attempt: _connect(*attempt, timeout), attempts, len(attempts))
     return [error for error in errors if error] if all(errors) else []
 
 
-def _connect(target: str, proxy: str) -> str | None:
+def _connect(target: str, proxy: str, timeout: float) -> str | None:
     if not proxy:
-        return http.open_connection(target, TIMEOUT, directly=True)[0].error
+        return http.open_connection(target, timeout, directly=True)[0].error
     try:
-        socks.connect(proxy, *address.split_host_port(target, http.DEFAULT_PORT), TIMEOUT).close()
+        socks.connect(proxy, *address.split_host_port(target, http.DEFAULT_PORT), timeout).close()
     except OSError as error:
         return f"{target} through its proxy: {error}"
     except ValueError:

@@ -29,6 +29,7 @@ from .._service.work_log import LoggedTraining
 from .._starts.mechanisms import CoordinatorSetting, MechanismKind, SelfUpdate, WatchdogKind
 from .._starts.node_name import Identity
 from .._starts.processes import PublicProcess
+from .._training.records import Entry, State
 
 # Everything that can fail during an observation. Most probes are named after the key that they fill.
 ProbeName = t.Literal[
@@ -597,12 +598,22 @@ class WorkFolder(t.TypedDict):
     # The last iteration in its metrics, or None if they can't be read.
     finished: int | None
     discarded: DiscardedIteration | None
+    # The placement of the declared training that it belongs to.
+    placement: str | None
     # The controller adds these: whether the loop can continue from its copy, which files that copy could not find, when
     # it has last finished a copy, and why its last copy has failed.
     is_saved: bool
     lacks: list[str]
     copied_at: float | None
     copy_error: str | None
+
+
+class DeclaredTraining(t.TypedDict):
+    """The records of a training that a run has started."""
+
+    entry: Entry
+    state: State
+    is_stopped_by_hand: bool
 
 
 class TrainingService(t.TypedDict):
@@ -623,6 +634,7 @@ class TrainingService(t.TypedDict):
     # Only a loop has these.
     work: WorkFolder | None
     last_lines: list[str]
+    declared: DeclaredTraining | None
 
 
 class Observation(t.TypedDict):

@@ -13,7 +13,8 @@ from .._node.training_services import ServiceRole
 from .._ringrift import layout
 from .._service import service_status
 from .._starts import discovery, systemctl
-from . import work_folders
+from .._training import startup
+from . import declared_training, work_folders
 from .observed_node import ObservedNode
 from .schema import TrainingService, WorkFolder
 
@@ -25,10 +26,12 @@ def probe(node: ObservedNode) -> list[TrainingService]:
     """Return the services that run, those that only have a unit, and the work folders without either."""
     roles = {name: training_services.role_in(unit.get("ExecStart", "")) for name, unit in node.units.items()}
     units = {name: role for name, role in roles.items() if role}
-    services = []
+    own = declared_training.service(node.files)
+    services, declared = [own] if own else [], own["declared"] if own else None
     for role, process in training_services.running(node.procfs):
         unit = procfs.unit_of(process.cgroup)
-        services.append(_service(node, role, unit if unit in units else None, process))
+        if not (declared and startup.is_own_loop(declared["entry"], process.argv or ())):
+            services.append(_service(node, role, unit if unit in units else None, process))
     for process in training_services.waiting_supervisors(node.procfs):
         services.append({**_service(node, "loop", None, process), "pid": None, "started_at": None, "is_active": True})
     for name in sorted(units.keys() - {service["unit"] for service in services}):
@@ -38,7 +41,11 @@ def probe(node: ObservedNode) -> list[TrainingService]:
     seen = {os.path.realpath(node.files.real(service["work"]["path"])) for service in services if service["work"]}
     for path, metrics_path, unit in (*remembered, *on_disk):
         real_path = os.path.realpath(node.files.real(path))
-        if real_path in seen or not node.files.is_directory(path):
+        if (
+            real_path in seen
+            or not node.files.is_directory(path)
+            or declared_training.is_former_folder(node.files, path)
+        ):
             continue
         seen.add(real_path)
         of_unit = [one for one in services if unit and one["unit"] == unit and not one["work"]]
@@ -68,6 +75,7 @@ def _service(
         "restarts": int(unit.get("NRestarts") or 0),
         "work": _work_folder(node, unit, process) if role == "loop" else None,
         "last_lines": _last_lines(node, unit, process) if role == "loop" else [],
+        "declared": None,
     }
 
 

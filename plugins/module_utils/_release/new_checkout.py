@@ -48,8 +48,13 @@ class Installation(t.TypedDict):
     gpus: new_environment.Gpus
 
 
-def run(installation: Installation, credential: str | None, only_clones: bool = False) -> dict[str, object]:
-    """Return the result of the module `orchestrator_install`. `credential` is the `user:password` of the URL."""
+def run(
+    installation: Installation, credential: str | None, only_clones: bool = False, store: str = ""
+) -> dict[str, object]:
+    """Return the result of the module `orchestrator_install`.
+
+    `credential` is the `user:password` of the URL. `store` has the environments, if several checkouts share them.
+    """
     root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
     try:
         if _is_finished(root, folder):
@@ -62,7 +67,7 @@ def run(installation: Installation, credential: str | None, only_clones: bool = 
             if is_due and only_clones:
                 _get_code(installation, credential, lock)
                 return {"changed": True}
-            notes = _install(installation, credential, lock) if is_due else []
+            notes = _install(installation, credential, lock, folder / (store or STORE)) if is_due else []
         sentence = describe(Repository(str(root)).git("rev-parse", "HEAD"), str(root))
     except (ReleaseError, OSError, UnicodeError) as exc:
         default: FailureCause = "folder" if isinstance(exc, PermissionError) else "other"
@@ -83,7 +88,7 @@ def _is_finished(root: pathlib.Path, folder: pathlib.Path) -> bool:
     return has_parts and not (root / UNFINISHED).exists()
 
 
-def _install(installation: Installation, credential: str | None, lock: int) -> list[Change]:
+def _install(installation: Installation, credential: str | None, lock: int, store: pathlib.Path) -> list[Change]:
     """Install, and return what the report has to add."""
     root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
     marker = root / UNFINISHED
@@ -93,7 +98,7 @@ def _install(installation: Installation, credential: str | None, lock: int) -> l
         (marker / LOCAL_DOTENV).write_text(f"{RAFT_VARIABLE}=false\n", encoding="utf-8")
         shutil.move(marker / LOCAL_DOTENV, folder / LOCAL_DOTENV)
     link = folder / ENVIRONMENT
-    is_ours = (link / REQUIREMENTS).exists() or (link.is_symlink() and os.readlink(link).startswith(f"{STORE}/"))
+    is_ours = (link / REQUIREMENTS).exists() or (link.is_symlink() and f"/{STORE}/" in f"/{os.readlink(link)}")
     if not is_ours and (link.is_symlink() or any(link.glob("*"))):
         raise InstallationError("folder", f"no run has created {link}, so none installs packages there")
 
@@ -107,12 +112,12 @@ def _install(installation: Installation, credential: str | None, lock: int) -> l
         installation["is_python_named"],
         installation["gpus"],
     )
-    environment = new_environment.build(folder / STORE, recipe)
+    environment = new_environment.build(store, recipe)
     new_environment.hide_link(Repository(str(folder)))
     # An earlier release may have left an unfinished environment here.
     _remove(link)
     link.unlink(missing_ok=True)
-    link.symlink_to(environment.path.relative_to(folder))
+    link.symlink_to(os.path.relpath(environment.path, folder))
     # A power cut must not leave empty files in a finished installation.
     command.run(["sync", "--file-system", str(root)], GIT_TIMEOUT)
     # NFS can't remove a folder while its lock is open.

@@ -73,7 +73,17 @@ WORK_FOLDER_OPTION, METRICS_OPTION, WORK_FOLDER = "--work-dir", "--log-file", "d
 BEST_NETWORK, METRICS, PROGRESS = "models/best.pth", "metrics.jsonl", "progress.json"
 # The loop trains on the data of this many iterations, unless its option names another window.
 WINDOW_OPTION, WINDOW = "--train-window", 10
-ITERATIONS_OPTION = "--iterations"
+ITERATIONS_OPTION, MODEL_OPTION, CHECK_OPTION = "--iterations", "--model", "--check-files"
+# The number counts from where the loop resumes. It exits with the status below if it refuses its files.
+ONE_ITERATION, REFUSED_FILES = (ITERATIONS_OPTION, "1", "--no-self-heal"), 78
+# Its export needs at least three games, and a budget of 64.
+TRIAL_OPTIONS = ("--games-per-iter", "3", "--selfplay-budget", "64", "--skip-quality-check")
+# The data in this folder is not part of the work folder.
+SUPPLEMENT_OPTION = "--supplemental-data-dir"
+# RingRift kills processes whose command lines have one of these.
+KILLED_WORDS = re.compile(r"self_?play|gumbel|train.py|train_nnue|p2p_orchestrator|p2p_supervisor|run_gauntlet")
+# RingRift's own unit sets these for the loop.
+LOOP_VARIABLES = {"TORCH_COMPILE_DISABLE": "1", "RINGRIFT_DISABLE_TORCH_COMPILE": "1"}
 DATA_FILE = re.compile(r"iter_(\d+)\.npz")
 # Without this option, it compares new data with that of its last iterations, and reads it if a row has no summary.
 NO_QUALITY_OPTION, COMPARED_ITERATIONS = "--skip-quality-check", 5

@@ -8,11 +8,16 @@ import fcntl
 import hashlib
 import os
 import re
+import time
 import typing as t
 from pathlib import Path
 
 from ...module_utils._observation.schema import WorkFolder
+from . import _ownership
 from ._series import Series
+
+# A run without a deadline waits this long for the copy of another one.
+LOCK_SECONDS = 900.0
 
 
 def _safe(name: str) -> str:
@@ -24,7 +29,13 @@ def _folder_of(directory: str, node: str) -> Path:
 
 
 def series_of(directory: str, node: str) -> list[Series]:
-    """Return all series of a node, those of each name from the first to the last."""
+    """Return all series that a node continues. That of a declared training stays in the folder of its first node."""
+    declared = [series for owner, series in _ownership.find(directory).values() if owner["node"] == node]
+    return [*(series for series in _in_folder(directory, node) if not _ownership.of(series)), *declared]
+
+
+def _in_folder(directory: str, node: str) -> list[Series]:
+    """Return the series in a node's folder, those of each name from the first to the last."""
     folders = (path for path in _folder_of(directory, node).glob("*-*") if re.fullmatch(r"[^.].*-[0-9]+", path.name))
     return [Series(path) for path in sorted(folders, key=_name_and_number)]
 
@@ -34,10 +45,37 @@ def _name_and_number(folder: Path) -> tuple[str, int]:
     return name, int(number)
 
 
+def _rank(series: Series) -> tuple[bool, int]:
+    return _ownership.of(series) is not None, series.record["metrics_size"]
+
+
 def is_saved(directory: str, node: str, signature: str) -> bool:
     """Return whether a loop can continue from the copy of the work folder that has this signature."""
     copies = (series for series in series_of(directory, node) if series.record["signature"] == signature)
     return any(not series.record["lacks"] and series.is_intact() for series in copies)
+
+
+@contextlib.contextmanager
+def locked(folders: t.Iterable[Path], deadline: float | None = None) -> t.Iterator[None]:
+    """Hold the locks of the series in these folders. Raises OSError, also if another run has one at the deadline."""
+    limit = deadline or time.time() + LOCK_SECONDS
+    with contextlib.ExitStack() as stack:
+        for folder in sorted(set(folders)):
+            folder.mkdir(parents=True, exist_ok=True)
+            stream = stack.enter_context((folder / ".lock").open("a"))
+            while not _takes_lock(stream):
+                if time.time() >= limit:
+                    raise OSError("another run is still copying from this node")
+                time.sleep(1)
+        yield
+
+
+def _takes_lock(stream: t.IO[str]) -> bool:
+    try:
+        fcntl.flock(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True
 
 
 class Archive:
@@ -51,13 +89,20 @@ class Archive:
         self.incoming = self.folder / f".incoming-{hashlib.sha256(work['path'].encode()).hexdigest()[:12]}"
 
     def _with_same_name(self) -> list[Series]:
-        candidates = series_of(self._directory, self._node)
+        candidates = _in_folder(self._directory, self._node)
         return [series for series in candidates if _name_and_number(series.folder)[0] == self._name]
 
     def _own(self) -> list[Series]:
         """Return the series that the folder may continue. The last one has got its latest copy."""
         own = [series for series in self._with_same_name() if series.record["path"] in ("", self._work["path"])]
+        own = [*(series for series in own if not _ownership.of(series)), *self._declared()]
         return sorted(own, key=lambda series: series.record["copied_at"])
+
+    def _declared(self) -> list[Series]:
+        """Return the series of the folder's training, unless another machine has taken that over."""
+        identity = self._node, self._work["placement"]
+        found = _ownership.find(self._directory).values() if self._work["placement"] else ()
+        return [series for owner, series in found if (owner["node"], owner["placement"]) == identity]
 
     def described(self) -> WorkFolder:
         """Return the work folder with what the controller has of it."""
@@ -72,13 +117,9 @@ class Archive:
                 work["is_saved"], work["lacks"] = not record["lacks"], record["lacks"]
         return work
 
-    @contextlib.contextmanager
-    def locked(self) -> t.Iterator[None]:
-        """Hold the lock of the node's series. Raises BlockingIOError if another run has it, and OSError."""
-        self.folder.mkdir(parents=True, exist_ok=True)
-        with (self.folder / ".lock").open("a") as stream:
-            fcntl.flock(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            yield
+    def locked(self, deadline: float | None = None) -> t.ContextManager[None]:
+        """Return the lock of the folder's series."""
+        return locked([self.folder, *(series.folder.parent for series in self._declared())], deadline)
 
     def series_for(self, metrics: bytes | None) -> Series:
         """Return the series that these metrics continue, or else a new one. Without any, it is the latest one."""
@@ -91,7 +132,7 @@ class Archive:
             continued = [series for series in reversed(own) if series.is_continued_by(metrics)]
         last = max((_name_and_number(series.folder)[1] for series in self._with_same_name()), default=0)
         following = Series(self.folder / f"{self._name}-{last + 1}")
-        chosen = max(continued, key=lambda series: series.record["metrics_size"], default=following)
+        chosen = max(continued, key=_rank, default=following)
         chosen.record.update({"node": self._node, "path": self._work["path"]})
         return chosen
 

@@ -19,7 +19,8 @@ StepName = t.Literal[
     "hosts_edited", "maintenance", "discarded", "rivals_paused", "rivals_disabled", "overlay_started",
     "installed", "fetched", "configured", "unlocked", "watched", "restarted", "rolled_back", "gone_forward",
     "hosts_file_restored", "followed", "withdrawn", "rivals_put_back", "firewall_kept", "settings_created",
-    "leader_edited", "purged", "models_copied", "networks_saved", "token_created",
+    "leader_edited", "purged", "models_copied", "networks_saved", "token_created", "training_installed",
+    "training_stopped", "training_started",
 ]  # fmt: skip
 
 

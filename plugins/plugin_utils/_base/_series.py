@@ -72,7 +72,7 @@ def is_whole(path: Path) -> bool:
     return not b"PK\x03\x04".startswith(start) or zipfile.is_zipfile(path)
 
 
-def _read(path: Path, kind: type) -> t.Any:
+def read_record(path: Path, kind: type) -> t.Any:
     """Return a stored record, or None if it is missing or damaged."""
     with contextlib.suppress(OSError, ValueError, TypeError, KeyError):
         stored = json.loads(path.read_bytes())
@@ -95,6 +95,11 @@ def _write(path: Path, content: bytes | Path) -> None:
     temporary.replace(path)
 
 
+def write_record(path: Path, record: t.Mapping[str, object]) -> None:
+    """Store a record atomically. Raises OSError."""
+    _write(path, json.dumps(record, indent=2).encode())
+
+
 class Series:
     """The folder of a series. Only a caller that holds the archive's lock may change it, which raises OSError."""
 
@@ -112,11 +117,11 @@ class Series:
             "copied_at": 0.0,
             "lacks": [],
         }
-        self.record = t.cast(Record, _read(folder / RECORD, Record) or empty)
+        self.record = t.cast(Record, read_record(folder / RECORD, Record) or empty)
 
     def manifest(self) -> Manifest | None:
         """Return the description of the set, if there is one."""
-        return t.cast("Manifest | None", _read(self.set_folder / MANIFEST, Manifest))
+        return t.cast("Manifest | None", read_record(self.set_folder / MANIFEST, Manifest))
 
     def verified_set(self) -> Manifest | None:
         """Return the description of the set, if all of its files in `set_folder` have their digests."""
@@ -196,4 +201,4 @@ class Series:
 
     def store(self) -> None:
         """Write the record."""
-        _write(self.folder / RECORD, json.dumps(self.record, indent=2).encode())
+        write_record(self.folder / RECORD, self.record)

@@ -16,6 +16,7 @@ from ansible.parsing.splitter import split_args
 
 from ...module_utils._service.busy import BusyPolicy
 from . import _booleans, _name_matching, _text
+from ._declarations import Declaration
 from ._name_matching import NameMatcher
 
 OptionType = t.Literal["str", "path", "int", "float", "bool", "list", "dict", "raw"]
@@ -60,6 +61,7 @@ class Settings(ReportSettings, _FromRequest):
     """The validated options of the role `p2p`, except for secrets. An option without a default may be None."""
 
     p2p_networks_directory: str
+    p2p_trainings: dict[str, Declaration] | None
     p2p_providers: dict[str, list[str]]
     p2p_pinned_seeds: list[PinnedSeed]
     p2p_seeds_count: int

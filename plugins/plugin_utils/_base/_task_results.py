@@ -54,6 +54,15 @@ class InstallResult(TaskResult, total=False):
     folder: str
 
 
+class TrainingResult(TaskResult, total=False):
+    """The result of the module `training`, or of a step of the role `trainer`."""
+
+    service: object
+    keeps_folder: bool
+    # The step has done all that the following ones need.
+    is_complete: bool
+
+
 class CheckoutResult(TaskResult, total=False):
     """The result of `orchestrator_checkout`."""
 

@@ -75,6 +75,11 @@ class Traits(t.NamedTuple):
         return self.updates or self.undoes_runs or self.uninstalls
 
     @property
+    def changes_trainings(self) -> bool:
+        """Whether it gives a running training its entry and its commit. Only one that installs also moves it."""
+        return self.installs or self.updates or self.undoes_runs
+
+    @property
     def renews_processes(self) -> bool:
         """Whether its goal is a new process, which also holds for a Mac in its limit."""
         return self.updates or self.restarts

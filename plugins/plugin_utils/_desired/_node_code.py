@@ -58,6 +58,11 @@ def undo() -> bytes:
     return _archive("_undo", "entry", needed_by("_undo.entry"), zipfile.ZIP_DEFLATED)
 
 
+def runner() -> bytes:
+    """Return the zip archive that runs a declared training. Raises OSError."""
+    return _archive("_training", "runner", needed_by("_training.runner"), zipfile.ZIP_DEFLATED)
+
+
 @functools.cache
 def packed(entry_point: str) -> str:
     """Return the code of a direct call, in the form that `_observation/bootstrap.py` reads. Raises OSError."""

@@ -13,6 +13,7 @@ from ._role_options import defaults, options
 from ._types import NodeSettings, ProviderPathUsage
 
 DEFAULT_PYTHON = "/usr/bin/python3"
+DEFAULT_HOOKS = ("/root/onstart.sh",)
 _PREFIX = "orchestrator_"
 
 
@@ -72,7 +73,7 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
     set_default("port", host["port"], 8770)
     set_default("python", software["interpreter"], python)
     set_default("service_manager", "systemd" if observation["init"] == "systemd" else "supervisord")
-    set_default("on_start_hooks", provider_options.get(f"{provider}_on_start_hooks") or None, ["/root/onstart.sh"])
+    set_default("on_start_hooks", provider_options.get(f"{provider}_on_start_hooks") or None, list(DEFAULT_HOOKS))
     settings.update(user_given=False, unmet=[], update_to=None, allowed=None, neighbours=ProviderPathUsage())
     settings.update(login_user=host["ssh_user"], has_configured_path=bool(host["path"]))
     if settings["service_manager"] == "systemd":

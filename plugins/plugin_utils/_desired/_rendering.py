@@ -16,6 +16,7 @@ from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall, maintenance
 from ...module_utils._observation.schema import Observation
 from ...module_utils._ringrift.launch import SEED_LISTS
+from ...module_utils._starts import tailscale
 from ...module_utils._starts.environment_files import format_value
 from .._base._node_plan import NodePlan
 from .._facts._facts import has_file
@@ -135,6 +136,7 @@ def _template_values(layout: Layout) -> dict[str, object]:
         "keeper": _paths.KEEPER if layout.has_keeper else None,
         "python": layout.python,
         "undo": _paths.UNDO,
+        "starts_tailscale": tailscale.START,
         "maintenance": maintenance.PATH,
         "last_good": f"{managed_files.RECORDS_FOLDER}/{managed_files.LAST_GOOD_FOLDER}",
         "trial_lock": f"{managed_files.RECORDS_FOLDER}/{managed_files.TRIAL_LOCK}",

@@ -113,6 +113,7 @@ class Loop(t.TypedDict):
     path: t.Annotated[str, "its work folder; empty if no check has found one"]
     metrics_path: str
     unit: str | None
+    is_declared: t.Annotated[bool, "a run has started it"]
     started_at: float | None
     ran_at: t.Annotated[float | None, "when a check has last seen it run, or has noticed its early end"]
     gone_at: t.Annotated[float | None, "when a check has first missed its folder"]
@@ -186,7 +187,7 @@ def empty() -> Activity:
 
 def new_loop() -> Loop:
     """Return a loop of which nothing is known."""
-    known = {"path": "", "metrics_path": "", "signature": "", "is_saved": True}
+    known = {"path": "", "metrics_path": "", "signature": "", "is_saved": True, "is_declared": False}
     counts = dict.fromkeys(("finished", "reset_from", "unit_restarts", "restarts"), 0)
     return t.cast(Loop, {**dict.fromkeys(Loop.__annotations__), **known, **counts})
 

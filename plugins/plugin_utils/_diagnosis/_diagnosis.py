@@ -122,10 +122,9 @@ def _node(name: str, codes: list[Code], view: ClusterView) -> NodeDiagnosis:
     for key in ("under_keeper", "keeps_jobs"):
         if observation["service"][key]:
             node[key] = True
-    if name in view.active:
-        protected, gpus = _protection.is_protected(observation), _gpus.count(observation, view.cluster["hosts"][name])
-        if protected is not None:
-            node["protected"] = protected and not observation["maintenance"]
-        if gpus:
-            node["gpus"] = gpus
+    if name in view.active and (protected := _protection.is_protected(observation)) is not None:
+        node["protected"] = protected and not observation["maintenance"]
+    is_counted = name in view.active or name in view.context.only_trains
+    if is_counted and (gpus := _gpus.count(observation, view.cluster["hosts"][name])):
+        node["gpus"] = gpus
     return node

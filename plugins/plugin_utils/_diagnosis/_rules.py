@@ -114,6 +114,7 @@ RULES: tuple[Rule, ...] = (
     _abandoned.find,
     _models.find,
     _loops.find,
+    _loops.check_declarations,
     _jobs.check_progress,
     _queue.check_queue,
     _logs.check_killed_trainings,

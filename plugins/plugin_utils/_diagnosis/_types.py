@@ -54,6 +54,9 @@ class DiagnosisContext(t.NamedTuple):
     maintenance: t.Mapping[str, str] = {}
     # The finding of each node without an orchestrator.
     not_installed: t.Mapping[str, Finding] = {}
+    # Those of them that only run a declared training, and how the trainings differ from their entries.
+    only_trains: t.Collection[str] = ()
+    trainings: t.Sequence[Finding] = ()
     # No cluster can exist until the new machines have been installed.
     awaits_peers: bool = False
     # HOSTS_FILE_OLDER, if the voters have a newer hosts file.

@@ -37,7 +37,7 @@ class ClusterView(t.NamedTuple):
     # The members that could not be reached, or whose response is invalid.
     unobserved: t.Collection[str]
     # The members that are in maintenance, have no orchestrator, or are another node's machine. Rules skip them, but
-    # only maintenance takes one out of the count in `state`, because that is the operator's decision.
+    # only the operator's decision takes one out of the count in `state`: maintenance, or a training in its place.
     not_expected: t.AbstractSet[str]
     observed: Observations
     # The observed nodes that are expected in the cluster.
@@ -141,7 +141,7 @@ def build(
         observed=observed,
         active={name: observation for name, observation in observed.items() if name not in not_expected},
         views=views,
-        state=_cluster_state.without_skipped(state, context.maintenance),
+        state=_cluster_state.without_skipped(state, {*context.maintenance, *context.only_trains}),
         voters=voters,
         spare_voters=_status.spare_voters(state, voters, statuses),
         statuses=statuses,

@@ -26,9 +26,28 @@ def loops(observation: Observation) -> list[TrainingService]:
     return [service for service in observation["services"] if service["role"] == "loop"]
 
 
+def declared(observation: Observation) -> TrainingService | None:
+    """Return the training that a run has started on the node."""
+    return next((service for service in observation["services"] if service["declared"]), None)
+
+
+def failure(service: TrainingService) -> str:
+    """Return why the runner of a declared training has given up, if it has."""
+    if not service["declared"] or is_running(service) or has_finished(service):
+        return ""
+    state = service["declared"]["state"]
+    return (
+        "; then ".join(filter(None, [state["error"], state["rejection"]]))
+        if state["error"] or not state["version"]
+        else ""
+    )
+
+
 def has_finished(service: TrainingService) -> bool:
     """Return whether a loop has ended after its last iteration. It also exits with 0 after a failed training."""
     work = service["work"]
+    if work and service["declared"]:
+        return not is_running(service) and (work["finished"] or 0) >= service["declared"]["entry"]["iterations"]
     if not work or is_running(service) or service["result"] not in (None, "success"):
         return False
     # The option counts from where the loop has resumed, so it is only a lower limit.

@@ -16,6 +16,8 @@ ObstacleName = t.Literal[
     "voters_unverified", "voters_slow", "voters_removed", "voters_lost",
     "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new", "service_holds_code",
     "iterations_fail", "iteration_rejected", "loop_without_gpu", "loop_volume", "set_is_incomplete",
+    "training_due", "training_differs", "training_blocked", "training_failed", "training_rejected", "training_replaced",
+    "training_of_other", "training_undeclared", "training_stopped_by_hand", "gpu_is_free",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -99,6 +101,40 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         "The requested change has failed in this run. Fix the new code or settings before you run `stabilize` with "
         "them again.",
         fails_run=False,
+    ),
+    "training_due": Obstacle("`stabilize` continues from here.", STABILIZE, fails_run=False),
+    "training_differs": Obstacle("`stabilize` does that between two iterations.", STABILIZE, fails_run=False),
+    "training_blocked": Obstacle("Resolve that, then run `stabilize`.", STABILIZE, fails_run=False, waits=True),
+    "training_failed": Obstacle(
+        "Correct its entry or RingRift's code, and the next run starts it again. To try it as it is, run `stabilize` "
+        "with `-l NODE`.",
+        fails_run=False,
+    ),
+    "training_rejected": Obstacle(
+        "Correct its entry or RingRift's code, or pin its commit with `revision`. To try the same again, run "
+        "`stabilize` with `-l NODE`.",
+        fails_run=False,
+    ),
+    "training_replaced": Obstacle(
+        "`stabilize` stops it. Its work does not reach the series.", STABILIZE, fails_run=False, severity="high"
+    ),
+    "training_of_other": Obstacle(
+        "Change it from that controller. To take it over, see docs/trainings.md#another-controller.",
+        DIAGNOSE,
+        fails_run=False,
+        severity="info",
+    ),
+    "training_undeclared": Obstacle(
+        "Runs leave it as it is. Declare it again, or stop it with `p2p_trainings: {}`.",
+        DIAGNOSE,
+        fails_run=False,
+        severity="low",
+    ),
+    "training_stopped_by_hand": Obstacle(
+        "Remove its entry, or start it again with `stabilize` and `-l NODE`.", DIAGNOSE, fails_run=False
+    ),
+    "gpu_is_free": Obstacle(
+        "Its GPU is free. To train further, raise `iterations` and run `stabilize`.", DIAGNOSE, fails_run=False
     ),
     "cause_unknown": Obstacle(
         "Check again first. The software of a voter could not be inspected, so the cause may be missing.",

@@ -217,7 +217,7 @@ CAUSES: dict[Cause, Entry] = {
     "PORT_PUBLIC.stays": Entry(
         "medium",
         "A port of RingRift listens outside Tailscale, and the set-up leaves it open",
-        "Remove the cause in the evidence. Or close the port at the provider, and mute <cause>.",
+        "Remove the cause in the evidence. Or mute <cause> once you have closed the port at the provider.",
         first=node_command("ss -ltunp", "reads"),
     ),
     "FIREWALL_MISSING": Entry(

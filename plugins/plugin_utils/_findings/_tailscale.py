@@ -58,7 +58,8 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "RingRift gives no work from the queue to a node whose Tailscale runs in userspace mode",
         "If the container has /dev/net/tun and the capability NET_ADMIN, run tailscaled without "
-        "`--tun=userspace-networking`. Otherwise, rent one that has them, or a virtual machine.",
+        "`--tun=userspace-networking`. Otherwise, declare a training for it in `p2p_trainings`, which needs no "
+        "Tailscale, or rent a machine that has them.",
         "RingRift only sends heartbeats through Tailscale's proxy, and with PySyncObj 0.3.17 even those fail.",
         first=node_command("ls -l /dev/net/tun", "reads"),
         ends_machine=True,

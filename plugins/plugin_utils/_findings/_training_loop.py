@@ -6,12 +6,12 @@
 import typing as t
 
 from ...module_utils._ringrift.launch import SELFPLAY_SWITCH, TRAINING_SWITCH
-from ._entry import Entry, node_command
+from ._entry import DIAGNOSE, STABILIZE, Entry, node_command
 
 Cause = t.Literal[
     "TRAINING_LOOP.stopped", "TRAINING_LOOP.restarting", "TRAINING_LOOP.stalled", "TRAINING_LOOP.ended",
     "TRAINING_LOOP.finished", "TRAINING_LOOP.switched_off", "MODEL_UNSAVED.due", "MODEL_UNSAVED.failing",
-    "MODEL_UNSAVED.lost",
+    "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "ONLY_TRAINS",
 ]  # fmt: skip
 
 _STATUS = node_command("systemctl status ringrift-training", "reads")
@@ -19,7 +19,7 @@ _STATUS = node_command("systemctl status ringrift-training", "reads")
 CAUSES: dict[Cause, Entry] = {
     "TRAINING_LOOP.stopped": Entry(
         "high",
-        "The training loop has stopped, although its unit is enabled",
+        "A training that should run does not",
         "Fix what its last lines show, and start its unit. If it is meant to be off, disable the unit.",
         first=_STATUS,
     ),
@@ -41,7 +41,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "A training has ended before its last iteration",
         "Start it again, unless you have ended it. If its files are gone, continue from its last saved set (see "
-        "docs/routine.md#the-training-loop).",
+        "docs/trainings.md#what-is-saved).",
         first=_STATUS,
         is_over=True,
     ),
@@ -54,6 +54,18 @@ CAUSES: dict[Cause, Entry] = {
         f"To run it, set {SELFPLAY_SWITCH} and {TRAINING_SWITCH} to true in /etc/ringrift/node.conf, and start its "
         "unit.",
         first=_STATUS,
+    ),
+    "TRAINING_LOOP.differs": Entry(
+        "medium",
+        "A training is not as p2p_trainings declares it",
+        "`stabilize` starts, changes, moves and stops the trainings of this controller (see docs/trainings.md).",
+        first=STABILIZE,
+    ),
+    "ONLY_TRAINS": Entry(
+        "info",
+        "The machine only runs a declared training",
+        "No action is needed. It has no orchestrator, because that would get no work without Tailscale's interface.",
+        first=DIAGNOSE,
     ),
     # Every iteration of a healthy loop leads to this, so it only counts as a repair once the copy is overdue.
     "MODEL_UNSAVED.due": Entry(

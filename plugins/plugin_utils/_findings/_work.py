@@ -44,7 +44,7 @@ OUTCOME_OF: dict[str, str] = {
 }
 
 _HISTORY = Command("curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'", "reads")
-_FETCH_MODELS = "A run copies it to `models/recovered_…` on <leader>, where RingRift neither rates nor promotes it."
+_FETCH_MODELS = "A run copies it to `models/recovered_*` on <leader>, where RingRift neither rates nor promotes it."
 _OVERRIDE = (
     f"Change or remove the entry `<entry>` in RingRift's {ROLES_FILE}, push that commit, and update the cluster. Part "
     "of a name is enough for an entry to apply. No run edits that file."

@@ -115,6 +115,7 @@ def decide(
     if storage_error:
         notes.append(f"This message may repeat, because the controller cannot store its alerts: {storage_error}")
     text, announced = message.news(new, resolved, missed, notes)
+    text = "\n\n".join(filter(None, [*message.good_news(state["at"] or 0.0), text]))
     # A missed problem that was not seen to be gone is now an open alert.
     opened = [*announced, *(key for key in missed if key not in result.absent)]
     remaining = [key for key in told if key not in resolved]

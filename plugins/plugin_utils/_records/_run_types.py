@@ -30,6 +30,7 @@ from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._spelling import Correction
 from .._topology._needed_voters import VOTERS_BESIDE_FIRST_LEADER
 from ._job_types import JobAtRisk, TrainingRisk
+from ._training_types import TrainingPlan
 from ._types import Remaining, RemainingReason
 
 
@@ -410,6 +411,7 @@ class ModelFetch(t.TypedDict):
 
 class OptionalPart(t.TypedDict, total=False):
     model_fetch: ModelFetch | None
+    trainings: TrainingPlan
     macs: dict[str, MacPlan]
     # The `orchestrator_autostart` and the `orchestrator_requirements_files` for a Mac.
     autostart: bool | None

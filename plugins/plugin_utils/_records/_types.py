@@ -84,13 +84,13 @@ class ClusterSnapshot(t.TypedDict):
 
 
 SetupStep = t.Literal["chat", "schedule", "saving"]
-RemainingReason = t.Literal["jobs", "held", "maintenance", "skipped", "unknown", "failed"]
+RemainingReason = t.Literal["jobs", "held", "training", "maintenance", "skipped", "unknown", "failed"]
 
 
 class Remaining(t.TypedDict):
     """Why a request is not fulfilled on a node."""
 
-    reason: t.Annotated[RemainingReason, "held: a voter waits until a worker has tried the commit"]
+    reason: t.Annotated[RemainingReason, "held: a voter waits for a worker's trial; training: for an iteration"]
     detail: str
 
 
@@ -412,6 +412,7 @@ class Preconditions(t.TypedDict):
     commits: t.Annotated[dict[str, str], "node: the commit or release that it gets, or that its restart loads"]
     edits: t.Annotated[list[str], "the edits of the hosts file"]
     losses: t.Annotated[list[ResultKind], "what may be lost; unknown: unchecked jobs; new: any job that starts later"]
+    trainings: t.NotRequired[t.Annotated[list[str], "where each declared training may be started or stopped"]]
 
 
 class SavedPlan(t.TypedDict):

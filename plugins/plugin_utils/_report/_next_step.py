@@ -107,6 +107,12 @@ _LEADERSHIP = (
 
 # The remaining nodes only need time.
 _WAITING = (
+    Step(
+        lambda end: end.remaining("training") and not end.run.get("failed"),
+        lambda end: end.again(
+            f"Run this again when the training on {_names(end.remaining('training')[:1])} has ended its iteration", True
+        ),
+    ),
     Step(lambda end: end.waits_for_selfplay, lambda end: end.again("Finish the run on the skipped nodes")),
     Step(
         lambda end: end.waits_for_trial and end.request.nodes and end.run["progress"].get("others"),

@@ -12,7 +12,7 @@ HEADER = ("NODE", "ROLE", "STATE", "UP FOR", "JOBS", "GPU", "DISK", "CODE")
 # In a larger cluster, only the nodes that need attention are listed.
 MAX_NODES = 30
 NOT_SAVED = "NOT SAVED"
-_ROLES = ("leader", "voter", "worker", "-")
+_ROLES = ("leader", "voter", "worker", "trainer", "-")
 _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 
 
@@ -60,6 +60,8 @@ def rows_by_node(snapshot: ClusterSnapshot, coverage: Coverage) -> dict[str, tup
 def state_of(node: NodeSummary) -> str | None:
     """Return why a node does not count as connected, or None if it does."""
     status, vitals = _snapshot.node_status(node), node.get("vitals")
+    if "ONLY_TRAINS" in node["findings"]:
+        return None
     if status == "failed" and {"STARTING", "RESTART_LOOP"} <= set(node["findings"]):
         return "DOWN"
     if status == "failed":
@@ -77,6 +79,7 @@ def _row(
     is_skipped = not Trait.SKIPPED.codes.isdisjoint(node["findings"])
     is_missing = "NO_ORCHESTRATOR" in node["findings"] and not node["connected"]
     state = "skipped" if is_skipped and not is_missing else state_of(node) or state_if_connected
+    role, state = ("trainer", "-") if "ONLY_TRAINS" in node["findings"] else (role, state)
     vitals = node.get("vitals")
     if vitals is None:
         return (_text.one_line(name), role, state, "-", f"- ({NOT_SAVED})" if _is_unsaved(node) else "-", *"---")

@@ -59,6 +59,8 @@ def collect(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], policy: 
         "edits": _edits(run_plan),
         "losses": _losses(run_plan, policy) if restarts else [],
     }
+    if "trainings" in run_plan:
+        effects["trainings"] = run_plan["trainings"]["effects"]
     preconditions: Preconditions = _text.sanitize(effects)
     return preconditions
 
@@ -116,5 +118,8 @@ def differences(saved: Preconditions, current: Preconditions) -> list[str]:
     for names, code in _console.group_by_text(other_code):
         texts.append(f"{_text.compact_names(names)} would get the code {code}")
     texts += [f"it would also edit the hosts file ({edit})" for edit in current["edits"] if edit not in saved["edits"]]
+    texts += [
+        f"it would also {step}" for step in current.get("trainings", ()) if step not in saved.get("trainings", ())
+    ]
     texts += [f"it may also lose {_LOSSES[kind]}" for kind in current["losses"] if kind not in saved["losses"]]
     return texts

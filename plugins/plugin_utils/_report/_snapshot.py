@@ -29,7 +29,7 @@ def missing_nodes(snapshot: ClusterSnapshot) -> list[str]:
     return [
         name
         for name, node in snapshot["nodes"].items()
-        if not node["connected"] and "MAINTENANCE" not in node["findings"]
+        if not node["connected"] and {"MAINTENANCE", "ONLY_TRAINS"}.isdisjoint(node["findings"])
     ]
 
 

@@ -25,8 +25,10 @@ from .._base._task_results import (
     PauseResult,
     RestartResult,
     TaskResult,
+    TrainingResult,
 )
 from .._records._run_types import ModelFetch, RunPlan, RunSetup
+from .._records._training_types import TrainingPlan
 from .._records._types import Remaining
 from ._types import Confirmation, FollowUpChecks, HeldLeases, MacResult, MacTurn, NodeWait, SetupResult, Wave
 
@@ -45,6 +47,9 @@ _FINAL_STEPS: dict[StepName, str] = {
     "rivals_put_back": "p2p_rivals_put_back",
     "firewall_kept": "p2p_firewall_kept",
     "purged": "__p2p_purged",
+    "training_installed": "__p2p_training_installed",
+    "training_stopped": "__p2p_training_stopped",
+    "training_started": "__p2p_training_started",
     "models_copied": "__p2p_models_downloaded",
     "networks_saved": "__p2p_networks_saved",
 }
@@ -63,6 +68,9 @@ class NodeResults:
         self.evidence: ArchiveResult = variables.get("p2p_evidence_kept") or {}
         self.network_copies: FetchResult = variables.get(_FINAL_STEPS["networks_saved"]) or {}
         self.model_download: FetchResult = variables.get(_FINAL_STEPS["models_copied"]) or {}
+        self.training_installed: TrainingResult = variables.get(_FINAL_STEPS["training_installed"]) or {}
+        self.training_stopped: TrainingResult = variables.get(_FINAL_STEPS["training_stopped"]) or {}
+        self.training_started: TrainingResult = variables.get(_FINAL_STEPS["training_started"]) or {}
         self.installation: InstallResult = variables.get(_FINAL_STEPS["installed"]) or {}
         self.wait: NodeWait = (variables.get("__p2p_awaited") or {}).get("wait") or NodeWait()
         self.final_steps: dict[StepName, TaskResult] = {
@@ -114,6 +122,8 @@ class RunState:
         self.network_sources: list[str] = (variables.get("__p2p_model_turn") or {}).get("networks") or []
         # For how long each node may copy its loops, or 0 without a limit.
         self.saving_seconds: int = (variables.get("__p2p_model_turn") or {}).get("saving_seconds") or 0
+        # The work on declared trainings. It is None until its turn, and if there is none.
+        self.trainings: TrainingPlan | None = (variables.get("__p2p_training_turn") or {}).get("work")
         self.model_upload: FetchResult = variables.get("__p2p_models_uploaded") or {}
         self.limited_to: list[str] | None = variables.get(LIMITED_TO)
         self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}

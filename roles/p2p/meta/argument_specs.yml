@@ -253,6 +253,13 @@ argument_specs:
             C(inventory). If that place is read-only, or without the collection's inventory plugin, the working
             directory is used.
         type: path
+      p2p_trainings:
+        description:
+          - The trainings that should run, by their names. Each has C(node), C(iterations), and either C(network) or C(series). It may have C(options)
+            and C(revision). See C(docs/trainings.md).
+          - An empty mapping stops all trainings of this controller. Without the setting, runs only report them.
+        type: dict
+        version_added: 4.0.0
       p2p_networks_directory:
         description: The folder on the controller that gets each training loop's best networks, and the files with which it continues.
         type: path

@@ -39,6 +39,10 @@
     __p2p_restart: {}
     p2p_rivals_put_back: {}
     p2p_stopped: {}
+    __p2p_training_installed: {}
+    __p2p_training_started: {}
+    __p2p_training_stopped: {}
+    __p2p_training_turn: {}
     p2p_unheard: {}
     __p2p_voters_hosts_file: {}
     p2p_waited: {}

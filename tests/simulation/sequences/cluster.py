@@ -38,6 +38,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discov
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _open_ports
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import trainings
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Cordon, Job, WorkLoop
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import (
     NEVER,
@@ -207,6 +208,9 @@ class Cluster:
         self.mac = None
         self._real_root = os.open("/", os.O_RDONLY)
         self._replacements = [*self._clock(), *self._network(), *self._processes(), *self._keeper()]
+        self._replacements += trainings.replacements(self)
+        # Whether every iteration of a declared training fails, and the nodes that SSH does not reach.
+        self.fails_iterations, self.without_ssh = False, set()
         mac = f"  {MAC}:\n    ssh_host: {healthy.address(len(NODES))}\n"
         self.hosts_file = self.folder / "distributed_hosts.yaml"
         hosts = (
@@ -471,6 +475,9 @@ class Cluster:
         arguments = argv[argv.index("/etc/ringrift/keeper") + 1 :]
         main, arguments = (keeper.watch, arguments[1:]) if arguments[0] == "--watch" else (keeper.keep, arguments)
         return Program(machine, argv, lambda: main(*arguments), **options)
+
+    def start_training(self, machine):
+        trainings.start(machine)
 
     def _fork(self):
         """Run the child of `manual_trial`, and return its PID."""

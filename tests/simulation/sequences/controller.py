@@ -25,7 +25,7 @@ import typing as t
 import jinja2
 import yaml
 from ansible import context
-from ansible.errors import AnsibleError
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.dataloader import DataLoader
@@ -175,6 +175,7 @@ class Run:
         settings_file = cluster.folder / "group_vars" / "p2p.yml"
         common.update(parse_yaml(settings_file.read_text()) or {} if settings_file.exists() else {})
         common.update(p2p_reports_directory=str(self.reports), p2p_lease_path=str(cluster.folder / "lease"))
+        common.update(p2p_networks_directory=str(cluster.folder / "networks"))
         common.update(ansible_run_tags=command.tags or ("all",), ansible_skip_tags=command.skip_tags)
         common.update(ansible_check_mode=command.check, ansible_limit=",".join(command.limit), **command.variables)
         if MAC in command.limit:
@@ -345,6 +346,8 @@ class Run:
             try:
                 plugin = self._plugin(action, Task(**fields, diff=False, module_defaults=[]), templar)
                 return {"changed": False, "failed": False, **plugin.run(task_vars=variables)}
+            except AnsibleConnectionFailure as error:
+                return {"changed": False, "unreachable": True, "msg": str(error)}
             except AnsibleError as error:
                 return {"changed": False, "failed": True, "msg": str(error)}
         return {"changed": False}
@@ -366,6 +369,8 @@ class Run:
         module = importlib.import_module(f"{PLUGINS}.modules.{name}")
         if self.is_cancelled():
             raise Cancelled
+        if task.node in self.cluster.without_ssh:
+            raise AnsibleConnectionFailure("ssh: connect to host port 22: Connection timed out")
         if self.cancel_in and (name, sum(call[1] == name for call in self.calls)) == self.cancel_in[:2]:
             self.cancelled_at = self.cluster.now + self.cancel_in[2]
         is_direct = "code" in arguments

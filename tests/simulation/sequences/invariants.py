@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import re
 
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import trainings
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import (
     BAD_COMMIT,
     HOSTS_FILE,
@@ -142,6 +143,7 @@ class Invariants:
                 before.doomed_jobs.append(job)
 
         self.check_results(before, run, stable)
+        self.check_trainings(before, run)
         for name in stable:
             process = before.orchestrators[name]
             if process and process.status is not None:
@@ -166,6 +168,16 @@ class Invariants:
             self.protected = set(filter(self.has_keeper_files, self.protected))
         if run.report:
             self.protected |= {name for name, node in run.report["after"]["nodes"].items() if node.get("protected")}
+
+    def check_trainings(self, before, run):
+        """Check that the one declared training has not split, and that its saved iteration has not gone back."""
+        cluster, saved = self.cluster, trainings.saved_iterations(self.cluster)
+        for name, iteration in before.saved_iterations.items():
+            require(saved.get(name, -1) >= iteration, "saved", f"{name} went from {iteration} to {saved.get(name)}")
+        if run.report and run.report["result"]["status"] == "done" and not (run.command.tags or run.command.skip_tags):
+            reached = set(run.hosts) - cluster.without_ssh - self.in_maintenance
+            running = sorted(name for name in reached if trainings.runners(cluster.machines[name]))
+            require(len(running) <= 1, "one machine", f"the training runs on {running}")
 
     def check_reminder(self, before):
         """Check that the reminder of an update has moved no node to an older commit. A commit ends with its number."""
@@ -242,6 +254,7 @@ class State:
         processes = (process for machine in cluster.machines.values() for process in machine.processes.values())
         self.users_jobs = [process for process in processes if isinstance(process, UsersJob)]
         self.items = [item for item in cluster.items if item.is_open]
+        self.saved_iterations = trainings.saved_iterations(cluster)
         # An event may cost the jobs on its node, unless they are below the keeper.
         self.doomed_jobs = [job for job in self.jobs if job.machine.name == name and not job.is_kept()]
 

@@ -27,6 +27,7 @@ from unittest import mock
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import CommandResult
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import ACCESS_POLICY
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.systemd import parse_unit
+from ansible_collections.ringrift.p2p.plugins.module_utils._training import startup
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import service_hooks
 from ansible_collections.ringrift.p2p.tests.support import host_tree
 
@@ -257,6 +258,11 @@ class Service:
             return CommandResult(0, "\n".join(map(self._show, units)) if verb == "show" else "", "")
         if verb == "daemon-reload":
             self.load()
+        elif units == [startup.UNIT] and verb == "start":
+            self.world.start_training(self.machine)
+        elif units == [startup.UNIT] and verb == "enable":
+            with contextlib.suppress(FileExistsError):
+                os.symlink(startup.UNIT_FILE, startup.BOOT_LINK)
         elif not (self.files or (self.main and verb == "stop")):
             return CommandResult(5, "", f"Unit {UNIT} not found.")
         else:
@@ -368,6 +374,8 @@ class Machine:
             self.service.load()
             if os.path.lexists(BOOT_LINK):
                 self.service.start()
+            if os.path.lexists(startup.BOOT_LINK):
+                self.world.start_training(self)
 
     def kill(self, pid, number):
         if pid not in self.processes:
@@ -425,6 +433,6 @@ class Machine:
             "log": f"{head} {self.world.EPOCH + int(head[-4:])}",
             "ls-remote": f"{self.world.newest_commit} refs/heads/main",
             "rev-list": "0 1" if "--left-right" in words else "0",
-            "config": "origin",
+            "config": "https://example.org/ringrift.git" if "remote.origin.url" in words else "origin",
         }
         return outputs.get(verb, "")

@@ -20,7 +20,7 @@ import hypothesis
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest, maintenance
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.sequences import jobs
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import jobs, trainings
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, MAC, NODES, SETTING, VOTERS
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.invariants import Invariants, require
@@ -204,7 +204,25 @@ class Sequences(RuleBasedStateMachine):
             if isinstance(item, jobs.Gauntlet) and item.is_open and not item.has_ended:
                 item.end_in(seconds)
 
+    @rule(name=st.one_of(nodes, st.none()), **ANY_RUN)
+    def declare_training(self, name, **options):
+        """Give the training a node, or remove its entry, and run `stabilize`."""
+        network, settings = self.cluster.folder / "first.pth", self.cluster.folder / "group_vars" / "p2p.yml"
+        network.write_text("untrained")
+        entries = {"lane": {"node": name, "network": str(network), "iterations": 1000}} if name else {}
+        settings.parent.mkdir(exist_ok=True)
+        settings.write_text(json.dumps({"p2p_trainings": entries}))
+        self.run("stabilize", {}, **options)
+
     # --- events ---
+
+    @precondition(lambda self: any(map(trainings.runners, self.cluster.machines.values())))
+    @rule()
+    def iteration_ends(self):
+        with self.step():
+            for machine in self.cluster.machines.values():
+                for process in trainings.runners(machine):
+                    process.due = self.cluster.now
 
     @rule(names=st.one_of(st.just(NODES), st.lists(nodes, min_size=1, unique=True)))
     def git_pull(self, names):

@@ -466,7 +466,7 @@ def test_an_unfinished_task_is_read(place):
 @pytest.mark.parametrize("sample", since("52661b40"), indirect=True)
 def test_a_series_of_saved_networks_is_continued(place):
     series = place / "networks/lambda-1/lane-1"
-    archive = Archive(f"{place}/networks", "lambda-1", {"path": "/data/lane"})
+    archive = Archive(f"{place}/networks", "lambda-1", {"path": "/data/lane", "placement": None})
     continued = archive.series_for(b'{"iteration": 1}\n{"iteration": 2}\n')
     assert (continued.folder, list(continued.record["networks"])) == (series, ["best_20270108T100000Z.pth"])
 

@@ -10,8 +10,10 @@ import os
 import re
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _ownership
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _open_tasks
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback, _trainings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _trainer
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
@@ -377,3 +379,29 @@ def test_the_invariant_notices_a_rollback_that_adds_a_leader(play, monkeypatch, 
     play.repair()
     with pytest.raises(Violation, match="leader") if has_fault else contextlib.nullcontext():
         play.rollback()
+
+
+@pytest.mark.slow
+def test_a_training_stays_on_one_machine_and_keeps_its_iterations():
+    steps.search(sequences=4, steps=8, seed=1, kinds=("declare_training", "iteration_ends", "reboot", "update"))
+
+
+@pytest.mark.slow
+def test_a_move_without_the_stop_is_found(play, monkeypatch):
+    play.begin(leader=FIRST, by_hand=(), protected=True)
+    play.declare_training(WORKER)
+    monkeypatch.setattr(_trainer.Trainer, "stop", lambda _self, _stop: True)
+    monkeypatch.setattr(_trainings._Planner, "_remains", lambda *_arguments: None)
+    with pytest.raises(Violation, match="one machine"):
+        play.declare_training(SECOND)
+
+
+@pytest.mark.slow
+def test_a_start_from_the_first_network_again_is_found(play, monkeypatch):
+    play.begin(leader=FIRST, by_hand=(), protected=True)
+    play.declare_training(WORKER)
+    play.iteration_ends()
+    play.declare_training(None, busy="restart")
+    monkeypatch.setattr(_ownership, "find", lambda _directory: {})
+    with pytest.raises(Violation, match="saved"):
+        play.declare_training(SECOND)

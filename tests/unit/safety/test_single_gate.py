@@ -37,6 +37,9 @@ MAY_STOP = {
     SERVICE + "leftovers",
     # This only stops the sleeping processes that it has started.
     SERVICE + "cordon",
+    # These only stop a declared training: the runner its own loop, and a run the runner, with `p2p_busy=restart`.
+    "module_utils/_training/runner",
+    "module_utils/_training/startup",
 }
 # The code that leads to such calls, and who may import it.
 IMPORTERS = {
@@ -88,6 +91,11 @@ def test_only_the_gate_sends_signals_or_stops_services():
 
 def test_nothing_else_imports_the_gate():
     assert {target: {name for name in SOURCES if target in imports(name)} for target in IMPORTERS} == IMPORTERS
+
+
+def test_only_the_step_that_stops_a_training_kills_one():
+    killing = {name for name in SOURCES if any(ast.unparse(call.func) == "startup.kill" for call in calls(name))}
+    assert killing == {"module_utils/_trainer/steps"}
 
 
 def test_the_repair_stage_runs_no_module_that_can_stop_an_orchestrator():

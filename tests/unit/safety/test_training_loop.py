@@ -336,3 +336,11 @@ def test_core_abbrev_stays_under_a_loop(scene, has_loop):
     scene.cluster.sleep(600)
     scene.play("stabilize")
     assert (scene.machine.abbrev == "12") is has_loop
+
+
+def test_status_leads_with_the_controller_s_tailscale(scene, monkeypatch):
+    answer = _local_tailscale.ControllerTailscale(missing_address="100.64.0.9")
+    monkeypatch.setattr(_local_tailscale, "read", lambda _entries: answer)
+    assert "not on Tailscale" not in " ".join(scene.play("status").output)
+    scene.cluster.without_ssh = set(scene.operator.nodes)
+    assert "this machine is not on Tailscale" in " ".join(" ".join(scene.play("status").output).split())

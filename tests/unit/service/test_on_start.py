@@ -63,6 +63,7 @@ def results(tmp_path_factory):
     own.mkdir()
     values = {"node": "a", "python": sys.executable, "keeper": "/etc/ringrift/keeper"}
     values.update(undo="/etc/ringrift/undo.pyz", supervisors="/etc/ringrift/supervisors.json")
+    values.update(starts_tailscale="")
     settings = {"user": "root", "restart_seconds": 0.2}
     text = controller_code.render("on-start.j2", {**values, "settings": settings})
     start = f"#!/bin/sh\ncd {folder}\nexec {sys.executable} p2p_orchestrator.py\n"

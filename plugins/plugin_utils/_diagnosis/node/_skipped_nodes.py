@@ -24,7 +24,7 @@ from ..._facts._facts import (
     was_stopped,
 )
 from ..._findings import _findings
-from ..._findings._catalogue import Cause, Trait
+from ..._findings._catalogue import Cause, Code, Trait
 from ..._findings._findings import Finding
 from .. import _commands
 from .._view import ClusterView
@@ -32,6 +32,15 @@ from . import _protection
 
 # These findings are false while a node has no peer that could respond to it.
 _NEED_PEERS = (Trait.QUORUM | Trait.NO_SINGLE_LEADER).codes | {"NOT_CONNECTED", "SEEDS_UNREACHABLE", "SEED_DEAD"}
+# These also matter on a machine that only runs a declared training.
+_OF_TRAININGS: tuple[Code, ...] = (
+    "TRAINING_LOOP",
+    "MODEL_UNSAVED",
+    "DISK_LOW",
+    "GPU_UNUSABLE",
+    "GPU_UNKNOWN",
+    "PROBE_FAILED",
+)
 
 
 def same_machine(observations: Observations) -> dict[str, Finding]:
@@ -145,7 +154,12 @@ def with_one_finding_each(findings: t.Sequence[Finding], view: ClusterView) -> l
     if context.awaits_peers:
         findings = [finding for finding in findings if finding["code"] not in _NEED_PEERS]
     replacements = {**context.not_installed, **context.left_alone}
-    reported = [*(item for item in findings if item["node"] not in replacements), *replacements.values()]
+    reported = [
+        item
+        for item in findings
+        if item["node"] not in replacements or (item["node"] in context.only_trains and item["code"] in _OF_TRAININGS)
+    ]
+    reported += replacements.values()
     remaining = [
         _with_voters_in_maintenance(item, view) for item in reported if item["node"] not in context.maintenance
     ]

@@ -16,6 +16,7 @@ from ....module_utils._observation.schema import Observation, TailscalePeer, Tai
 from ..._base import _text
 from ..._base._command import Command
 from ..._base._host import Host
+from ..._facts import _services
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -139,12 +140,18 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     if problem:
         yield problem
     elif cannot_claim_work(observation, node.host):
-        if node.host["discrete_gpu"] or not node.connected:
+        if (node.host["discrete_gpu"] and not _has_training(node)) or not node.connected:
             yield _findings.make("OVERLAY_DOWN.needs_interface", node.name, ["tailscaled runs in userspace"])
     elif tailscale["daemon"] and tailscale["userspace"] and not node.host["userspace_tailscale"]:
         yield _findings.make("OVERLAY_DOWN.userspace", node.name, ["tailscaled runs in userspace"])
     if not problem or problem["severity"] not in _catalogue.SEVERE:
         yield from _expiring_key(node.name, tailscale, observation["time"])
+
+
+def _has_training(node: NodeView) -> bool:
+    """Return whether the node's GPU is meant for a declared training, and so needs no work from the queue."""
+    entries = (node.view.settings["p2p_trainings"] or {}).values()
+    return _services.declared(node.observation) is not None or any(entry["node"] == node.name for entry in entries)
 
 
 def _without_address(node: NodeView) -> Finding:
@@ -158,7 +165,7 @@ def _without_address(node: NodeView) -> Finding:
 
 
 def _required(node: NodeView, evidence: str) -> Finding:
-    if node.host["discrete_gpu"] and can_never_claim_work(node.observation, node.host):
+    if node.host["discrete_gpu"] and can_never_claim_work(node.observation, node.host) and not _has_training(node):
         return _findings.make("OVERLAY_DOWN.needs_interface", node.name, [evidence, _WITHOUT_TUN])
     return _findings.make("OVERLAY_DOWN.required", node.name, [evidence], first=join_command(node.observation))
 

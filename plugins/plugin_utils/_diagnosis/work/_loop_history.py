@@ -24,7 +24,8 @@ def updated(view: ClusterView) -> dict[str, list[Loop]]:
             earlier, now = result.get(name, []), node["time"]
             present = [_tracked(service, earlier, now) for service in _services.loops(node)]
             paths = {"", *(loop["path"] for loop in present)}
-            gone = [_vanished(loop, now) for loop in earlier if loop["path"] not in paths]
+            # A declared training that is missing is compared with its entry instead.
+            gone = [_vanished(loop, now) for loop in earlier if loop["path"] not in paths and not loop["is_declared"]]
             result[name] = present + [loop for loop in gone if is_recent(loop["gone_at"], now)]
     return {name: loops for name, loops in result.items() if loops}
 
@@ -54,7 +55,9 @@ def _tracked(service: TrainingService, known: t.Sequence[Loop], now: float) -> L
         "started_at": service["started_at"],
         "ran_at": None if _services.has_finished(service) else ran_at,
         "unit_restarts": service["restarts"],
-        "restarts": _restarts(service, earlier, now),
+        "is_declared": service["declared"] is not None,
+        # A runner starts the loop for each iteration, and counts its failures itself.
+        "restarts": 0 if service["declared"] else _restarts(service, earlier, now),
     }
     return _with_folder(loop, work, in_folder or new_loop(), now) if work else loop
 

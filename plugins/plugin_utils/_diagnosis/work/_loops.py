@@ -8,7 +8,8 @@ The age of the loop's own report of its stage says nothing, because a healthy ev
 
 import typing as t
 
-from ....module_utils._observation.schema import TrainingService, WorkFolder
+from ....module_utils._observation.schema import DeclaredTraining, TrainingService, WorkFolder
+from ....module_utils._training import records
 from ..._base import _text
 from ..._facts import _services
 from ..._findings import _findings
@@ -47,6 +48,9 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     for service, loop in zip(_services.loops(node.observation), loops):
         name = service["unit"] or loop["path"]
         words = ["systemctl", "status", name] if service["unit"] else ["ls", "-lt", name]
+        if service["declared"]:
+            entry = service["declared"]["entry"]
+            name, words = entry["name"], ["tail", "-n", "40", records.log_file(entry)]
         first = _findings.command_on_node(words, "reads")
         for cause, text, obstacle in _problems(node, service, loop):
             finding = _findings.make(cause, node.name, [f"{name} {text}", *service["last_lines"]], first=first)
@@ -61,6 +65,11 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             yield _findings.make("TRAINING_LOOP.ended", node.name, [f"its work folder {evidence[0]}"], first=first)
         if not loop["is_saved"]:
             yield _findings.make("MODEL_UNSAVED.lost", node.name, evidence)
+
+
+def check_declarations(view: ClusterView) -> t.Iterable[Finding]:
+    """Report how the trainings differ from their entries. The plan has compared them."""
+    return view.context.trainings
 
 
 def with_warning(finding: Finding, view: ClusterView) -> Finding:
@@ -109,9 +118,19 @@ def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterato
         yield problem
     elif service["pid"] and _gpus.is_missed_by_services(node.observation):
         yield _Problem("TRAINING_LOOP.stalled", "holds no GPU memory", "loop_without_gpu")
+    yield from _rejection(service["declared"]) if service["declared"] and is_running else ()
     if is_in_use and is_recent(loop["reset_at"], now):
         text = f"has started again, and has gone back from iteration {loop['reset_from']} to {loop['finished']}"
         yield _Problem("TRAINING_LOOP.ended", text)
+
+
+def _rejection(declared: DeclaredTraining) -> t.Iterator[_Problem]:
+    state, version = declared["state"], declared["entry"]["version"]
+    if state["version"] and state["rejected"] == version:
+        text = f"keeps the commit {state['version']['commit'][:7]} and its former options"
+        yield _Problem(
+            "TRAINING_LOOP.differs", f"{text}. With {version['commit'][:7]}, {state['rejection']}", "training_rejected"
+        )
 
 
 def _discard(loop: Loop) -> _Problem | None:
@@ -146,8 +165,23 @@ def _restarting(loop: Loop) -> _Problem:
     )
 
 
+def _end_of_runner(service: TrainingService, declared: DeclaredTraining) -> _Problem | None:
+    if _services.has_finished(service):
+        text = f"has finished its {declared['entry']['iterations']} iterations"
+        return _Problem("TRAINING_LOOP.finished", text, "gpu_is_free")
+    if declared["is_stopped_by_hand"]:
+        return _Problem("TRAINING_LOOP.differs", f"is stopped by {records.STOP}", "training_stopped_by_hand")
+    if declared["entry"]["is_stopping"]:
+        return _Problem("TRAINING_LOOP.stopped", "has ended its iteration, and waits for the next run", "training_due")
+    if failure := _services.failure(service):
+        return _Problem("TRAINING_LOOP.stopped", f"has stopped: {failure}", "training_failed")
+    return _Problem("TRAINING_LOOP.stopped", "has no runner", "training_due")
+
+
 def _end(service: TrainingService, loop: Loop, now: float) -> _Problem | None:
     """Return why a loop does not run, unless nothing suggests that it should."""
+    if service["declared"]:
+        return _end_of_runner(service, service["declared"])
     work, has_run = service["work"], is_recent(loop["ran_at"], now)
     has_unit = service["unit"] and (service["is_enabled"] or service["is_active"])
     stage = f", and its last stage was {work['stage']}" if work and work["stage"] else ""

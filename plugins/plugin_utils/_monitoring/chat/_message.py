@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ....module_utils._cluster.view import epoch_seconds
 from ..._base import _text
 from ..._records._types import Report
 from ..._report import _console, _headline, _history, _snapshot, _symptoms
@@ -55,6 +56,18 @@ class Message(t.NamedTuple):
             if len(text) <= _markup.MAX_LENGTH:
                 break
         return text, [key for key in new if key in described]
+
+    def good_news(self, told_at: float) -> list[str]:
+        """Return a line for each declared training that has finished since the last message. That is no problem."""
+        lines = []
+        for finding in self.report["after"]["findings"] if self.report else ():
+            record = self.report["history"]["findings"].get(_history.key(finding)) if self.report else None
+            is_new = record and (epoch_seconds(record.get("since", "")) or 0.0) > told_at
+            if finding.get("obstacle") == "gpu_is_free" and is_new:
+                lines.append(
+                    _markup.prose(f"🟢 {finding['node']}: {finding['evidence'][0]}. Its GPU is free.", LINE_LENGTH)
+                )
+        return lines
 
     def with_daily(self, news: str, open_alerts: t.Sequence[str], new: t.Sequence[str], notes: t.Sequence[str]) -> str:
         """Return the daily message, after any news. `open_alerts` are those of earlier messages."""

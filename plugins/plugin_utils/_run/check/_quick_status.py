@@ -11,7 +11,7 @@ from ..._base._task_results import ObserveResult
 from ..._diagnosis import _activity, _cluster_state, _mac_commands
 from ..._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
 from ..._diagnosis.node import _gpus, _vitals
-from ..._facts import _failure_detector, _status
+from ..._facts import _facts, _failure_detector, _services, _status
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import RunSetup
@@ -41,6 +41,8 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
         node.update({"voter": name in setup["voters"], "acts_as_leader": reported["role"] == "leader"})
         if name in setup["in_maintenance"] or (observation and observation["maintenance"]):
             node["findings"].append("MAINTENANCE")
+        elif observation and _services.declared(observation) and not _facts.has_started(observation):
+            node["findings"].append("ONLY_TRAINS")
         if observation:
             node["vitals"] = _vitals.of(observation)
         elif reported["answers"]:
@@ -86,15 +88,19 @@ def lines(
     now: float,
     earlier: object = None,
     waiting: t.Iterable[str] = (),
+    tailscale: tuple[str, str] | None = None,
 ) -> list[str]:
     """Return the table, the last day and the verdict.
 
     `earlier` is the content of the newest `report.json`. `waiting` has the Mac whose agent runs the start check.
+    `tailscale` has the problem of the controller's Tailscale, and its remedy.
     """
     state = snapshot(cluster, setup, observed)
     problems, leader = _headline.cluster_lines(state), state["leader"]
     problems += [_mac_commands.describe_waiting(name, leader) for name in waiting if leader and leader != name]
     verdict = [*problems, f"`{_catalogue.DIAGNOSE}` finds the causes."] if problems else [ALL_CONNECTED]
+    if tailscale:
+        verdict.insert(0, f"SSH has failed, and {tailscale[0]}. {tailscale[1]}")
     history = _history.parse(earlier)
     managed = {name for name in state["nodes"] if _providers.is_managed(cluster["hosts"][name])}
     coverage = _verdict.coverage(state, managed.difference(observed), history, now)

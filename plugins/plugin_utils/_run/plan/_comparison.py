@@ -9,6 +9,7 @@ from ..._desired import _pending, _ports
 from ..._diagnosis import _diagnosis
 from ..._diagnosis._types import Diagnosis, DiagnosisContext, NodeTarget
 from ..._diagnosis.cluster import _voters
+from ..._findings._findings import Finding
 from ..._hosts_file import _gpu_roles
 from ..._topology import _leader_succession
 from ..request import _pause
@@ -16,7 +17,9 @@ from ._desired_cluster import DesiredCluster
 from ._survey import Survey
 
 
-def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str]) -> Diagnosis:
+def diagnose(
+    survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str], trainings: t.Sequence[Finding] = ()
+) -> Diagnosis:
     """Return the findings. `refusals` has the reasons why the whole run is refused."""
     inputs, nodes, cluster = survey.inputs, desired.nodes, survey.cluster
     pauses = {name: item["pause"] for name, item in survey.observations.items() if name in cluster["voters"]}
@@ -41,6 +44,8 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         unfiltered={name: _pending.missing_firewall(node) for name, node in nodes.items()},
         maintenance=survey.in_maintenance,
         not_installed={name: decision.finding for name, decision in desired.not_installed.items()},
+        only_trains=[name for name, decision in desired.not_installed.items() if decision.only_trains],
+        trainings=trainings,
         awaits_peers=desired.awaits_peers,
         older_hosts_file=survey.older_file,
         saved_digest=survey.inputs.saved[0] if survey.inputs.saved else "",

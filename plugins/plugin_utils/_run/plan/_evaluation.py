@@ -19,6 +19,7 @@ from . import (
     _leader_forecast,
     _protect,
     _run_plan,
+    _trainings,
     _update_check,
     _work_limits,
 )
@@ -94,9 +95,12 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     """Run the steps of an evaluation in order. Raises RunError."""
     desired = desired_cluster(facts, settings_of)
     refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
-    diagnosis = _comparison.diagnose(facts, desired, refusals)
+    trainings, training_findings = _trainings.plan(facts, desired)
+    diagnosis = _comparison.diagnose(facts, desired, refusals, training_findings)
     chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)
     run_plan = _run_plan.build(facts, desired, chosen)
+    if trainings:
+        run_plan["trainings"] = trainings
 
     unsafe = [] if facts.refusals else _work_limits.leader_refusals(chosen.effects, facts, chosen.nodes, chosen.skipped)
     advised = (refusal for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)

@@ -18,7 +18,7 @@ from ..._base import _changes
 from ..._desired._types import NodeSettings, PlannedInstallation
 from ..._diagnosis import _activity
 from ..._diagnosis.node import _tailscale
-from ..._facts import _facts, _features
+from ..._facts import _facts, _features, _services
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
 from ..request._controller import Code
@@ -53,6 +53,8 @@ class Decision(t.NamedTuple):
     installation: PlannedInstallation | None = None
     # This run should install it, but can't.
     refusals: t.Sequence[str] = ()
+    # The settings of a machine that gets no orchestrator, because it only runs a declared training.
+    only_trains: NodeSettings | None = None
 
 
 def nodes_to_ask(observed: t.Collection[Observation], outside: t.Iterable[str], voters: t.Container[str]) -> list[str]:
@@ -69,7 +71,7 @@ def nodes_to_ask(observed: t.Collection[Observation], outside: t.Iterable[str], 
 def awaits_peers(members: t.Collection[str], not_installed: t.Mapping[str, Decision]) -> bool:
     """Return whether all members but one at most are new machines. No repair can connect that one."""
     new = [decision for decision in not_installed.values() if decision.finding["cause_name"] not in LOST]
-    return bool(new) and len(members) - len(new) <= 1
+    return not all(decision.only_trains for decision in new) and len(members) - len(new) <= 1
 
 
 def split_credential(url: str) -> tuple[str, str | None]:
@@ -99,6 +101,8 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         return Decision(
             _findings.make(cause, name, [result["msg"] if "cause" in result else _changes.failure_reason(result)])
         )
+    if machine and (reason := _why_it_only_trains(name, survey)):
+        return Decision(_findings.make("ONLY_TRAINS", name, [reason]), only_trains=settings)
     evidence = [f"no orchestrator was found at {settings['path']}"]
     if machine is None or not (machine["is_unfinished"] or _is_wanted(name, survey)):
         is_voter = name in survey.voters
@@ -121,6 +125,22 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
     return Decision(finding, installation if is_due and "orchestrator" not in observation["errors"] else None)
 
 
+def _why_it_only_trains(name: str, survey: Survey) -> str | None:
+    """Return why an orchestrator would get no work on an empty machine, if a training is to use it instead."""
+    observation, host = survey.observations[name], survey.cluster["hosts"][name]
+    nodes = [entry["node"] for entry in (survey.settings["p2p_trainings"] or {}).values()]
+    if (
+        name in survey.voters
+        or observation["written"]["generation"]
+        or not (name in nodes or _services.declared(observation))
+    ):
+        return None
+    code = cluster_code(survey)
+    has_no_interface = _tailscale.is_missing(observation, host) or observation["overlay"]["userspace"]
+    needs_interface = code and code.features.listens_on_tailscale_only
+    return _tailscale.why_not_joinable(observation, host) if needs_interface and has_no_interface else None
+
+
 def _is_wanted(name: str, survey: Survey) -> bool:
     """Return whether the machine is new, or a repair names it. One that had a checkout may only lack a volume."""
     inputs, observation = survey.inputs, survey.observations[name]
@@ -141,15 +161,18 @@ def cluster_code(survey: Survey) -> Code | None:
     own = survey.inputs.controller.code
     if own and survey.is_new_cluster:
         return own
-    found = {}
-    for name, node in sorted({**survey.inputs.others, **survey.reached}.items()):
-        software = node["orchestrator"]
-        origin, commit = software["origin"], software["running_revision"] or software["revision"]
-        if origin and commit and _is_safe(origin, commit):
-            found[name] = Code(origin, commit, _features.of(node))
+    nodes = sorted({**survey.inputs.others, **survey.reached}.items())
+    found = {name: code for name, node in nodes if (code := code_of(node))}
     on_nodes = collections.Counter(code.commit for code in found.values())
     on_voters = collections.Counter(code.commit for name, code in found.items() if name in survey.voters)
     return max(found.values(), key=lambda code: (on_voters[code.commit], on_nodes[code.commit]), default=None)
+
+
+def code_of(observation: Observation) -> Code | None:
+    """Return the code that a node runs, if another checkout can be made of it."""
+    software = observation["orchestrator"]
+    origin, commit = software["origin"], software["running_revision"] or software["revision"]
+    return Code(origin, commit, _features.of(observation)) if origin and commit and _is_safe(origin, commit) else None
 
 
 def _is_safe(origin: Origin, commit: str) -> bool:

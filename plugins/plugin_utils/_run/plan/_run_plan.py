@@ -366,6 +366,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     run_plan.pop("installations", None)
     run_plan.pop("founding", None)
     run_plan.pop("builds", None)
+    run_plan.pop("trainings", None)
     return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "model_fetch": None, "act": False}
 
 

@@ -30,6 +30,7 @@ from ..._records._run_types import HostsFilePart
 from ..._topology import _tailscale_addresses, _tailscale_only
 from ..request import _inputs, _pause, _tags
 from ..request._controller import Controller
+from ..request._saved_trainings import SavedTrainings
 from . import _housekeeping, _leader_change
 
 OLDER_FILE = "The nodes have a newer hosts file, whose edits this run would overwrite (HOSTS_FILE_OLDER)."
@@ -92,6 +93,10 @@ class EvaluationInputs(t.NamedTuple):
     controller_mac: str | None = None
     # The limit has only that Mac, so the run changes no other nodes than `p2p_leader` needs.
     only_moves_leader: bool = False
+    trainings: SavedTrainings = SavedTrainings()
+    # The ID of the run, and the time of this evaluation.
+    run_id: str = ""
+    now: float = 0.0
 
 
 class Survey(t.NamedTuple):

@@ -17,7 +17,7 @@ from ansible.utils.display import Display
 from ansible.utils.vars import load_extra_vars
 
 from ....module_utils._observation.schema import Observation
-from ..._base import _providers, _regular_file, _settings, _tasks
+from ..._base import _declarations, _providers, _regular_file, _settings, _tasks
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
 from ..._base._request import Playbook, Request
@@ -93,6 +93,11 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
             errors.append(str(exc))
     typed_errors, typed_warnings = _command_line_problems(task_vars, variables_by_host)
     errors += typed_errors
+    if "p2p_trainings" in valid:
+        declared, mistakes = _declarations.parse(valid["p2p_trainings"])
+        # A mistake must stop neither a check nor a recovery, and must not look like a removed entry.
+        run_settings["p2p_trainings"] = None if mistakes else declared
+        (errors if _tasks.traits(task).changes_trainings else typed_warnings).extend(mistakes)
     # An unknown name that is typed for a playbook of the collection already has its error.
     has_own_playbook = not _command_line.runs_only_this_collection()
     refused = set() if has_own_playbook else _command_line.typed_variables().keys() - {*options, *_node_options()}

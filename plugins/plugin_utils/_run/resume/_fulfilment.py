@@ -53,6 +53,9 @@ def progress(state: RunState) -> Progress:
             remaining[name] = obstacle or Remaining(reason="skipped", detail="RingRift is not installed on it")
         elif obstacle or (requested and not state.is_check_mode):
             remaining[name] = obstacle or Remaining(reason="failed", detail="")
+    for name, why in check.trainings.items():
+        if not state.is_check_mode or why["reason"] == "skipped":
+            remaining.setdefault(name, why)
     result: Progress = {"goals": requested, "nodes": names, "remaining": remaining}
     if kept:
         result["kept"] = kept
@@ -139,7 +142,8 @@ class _LastCheck:
         self.state, self.plan = state, state.plan
         final = state.final_plan if state.final_plan and "before" in state.final_plan else None
         final = None if final and final.get("failed") else final
-        self.diagnosis = (final or state.plan)["before"]
+        last = final or state.plan
+        self.diagnosis, self.trainings = last["before"], last["trainings"]["remaining"] if "trainings" in last else {}
         self.observations = _inputs.observations(state.checks(final=final is not None))
         self.first = _inputs.observations(state.checks())
         self.held = _waves.held_nodes(state)
@@ -150,7 +154,9 @@ class _LastCheck:
         plan = self.plan
         # A protection only works on healthy nodes, but is asked of all.
         names = self.state.nodes if "protect" in requested else plan.get("selected", self.state.nodes)
-        members = [name for name in names if name in self.diagnosis["nodes"]]
+        members = [
+            name for name in names if name in self.diagnosis["nodes"] and not self._has_finding(name, "ONLY_TRAINS")
+        ]
         if self.state.rolls_back:
             undone = {name for name, work in plan["nodes"].items() if work["back"]}.union(plan["refused"])
             undone.update(filter(self._is_out_of_reach, plan.get("watchdogs_since", ())))

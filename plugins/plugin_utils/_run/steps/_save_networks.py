@@ -8,7 +8,6 @@ import time
 from ansible.plugins.action import ActionBase
 
 from ....module_utils._node.changes import Change, with_kinds
-from ....module_utils._observation.schema import WorkFolder
 from ..._base._module_action import ActionResult, Variables
 from ..._base._network_archive import Archive
 from ..._base._task_results import ModelCopy
@@ -18,10 +17,7 @@ from ..calls._node_action import module_caller
 from ..request import _task_context
 from ..work import _model_copies, _model_transfer
 from ..work._loop_copy import LoopCopy
-from ..work._model_transfer import Machine, TransferFailed
-
-# A run without a deadline waits this long for the copy of another one.
-LOCK_SECONDS = 900.0
+from ..work._model_transfer import TransferFailed
 
 
 class SaveNetworks(ActionBase):
@@ -44,7 +40,10 @@ class SaveNetworks(ActionBase):
             _task_context.display.display(f"  [{name}] saving {work['path']}")
             try:
                 if not self._task.check_mode:
-                    item["copy"] = _save(node, work, archive, revision if uses_checkout else "", deadline)
+                    with archive.locked(deadline):
+                        item["copy"] = str(
+                            LoopCopy(node, work, archive, revision if uses_checkout else "").run().folder
+                        )
             except (TransferFailed, OSError) as error:
                 archive.record_failure(str(error))
                 item["error"] = str(error)
@@ -55,16 +54,3 @@ class SaveNetworks(ActionBase):
         for line in _model_copies.log_lines(copies) if state.only_diagnoses else ():
             _task_context.display.display(line)
         return {**with_kinds({"changed": bool(done), "done": done}), "copies": copies}
-
-
-def _save(node: Machine, work: WorkFolder, archive: Archive, revision: str, deadline: float | None) -> str:
-    """Wait for any other run, and return the folder of the series. Raises TransferFailed and OSError."""
-    limit = deadline or time.time() + LOCK_SECONDS
-    while True:
-        try:
-            with archive.locked():
-                return str(LoopCopy(node, work, archive, revision).run().folder)
-        except BlockingIOError:
-            if time.time() >= limit:
-                raise TransferFailed("another run is still copying from this node") from None
-            time.sleep(1)

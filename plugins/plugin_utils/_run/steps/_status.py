@@ -10,7 +10,7 @@ from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from ..._report import _report_files
 from .._state import RunState
-from ..check import _quick_status
+from ..check import _local_tailscale, _quick_status
 from ..mac import _local_logs
 from ..request import _command_line, _inputs, _task_context
 
@@ -24,8 +24,13 @@ class Status(_task_context.RunAction):
         cluster = _inputs.read_cluster(_regular_file.read(source), source, settings)
         directory, run_id = _report_files.directory_of(settings), state.setup["run"]["id"]
         earlier = _report_files.newest_report(directory, run_id)
-        waiting = [name for name, log in _local_logs.read(os.path.expanduser("~")).items() if log.is_waiting]
-        status = _quick_status.lines(cluster, state.setup, state.checks(), time.time(), earlier, waiting)
+        logs, checks, hosts = _local_logs.read(os.path.expanduser("~")), state.checks(), cluster["hosts"]
+        waiting = [name for name, log in logs.items() if log.is_waiting]
+        is_cut_off = any(check.get("unreachable") and hosts[name]["overlay"] for name, check in checks.items())
+        problem = (
+            _local_tailscale.read([hosts[name] for name in logs if name in hosts]).problem() if is_cut_off else None
+        )
+        status = _quick_status.lines(cluster, state.setup, checks, time.time(), earlier, waiting, problem)
         lines = [_command_line.respelled(line) for line in status]
         try:
             if not self._task.check_mode:

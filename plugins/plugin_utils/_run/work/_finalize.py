@@ -15,7 +15,7 @@ from ..._topology import _raft
 from .._state import RunState
 from ..mac import _mac_outcome
 from ..plan import _waves
-from . import _model_copies, _soak
+from . import _model_copies, _soak, _training_turn
 
 # What remains wrong if a step at the end of a run fails.
 CLEANUP_PROBLEMS: dict[StepName, str] = {
@@ -253,7 +253,7 @@ def failures(state: RunState) -> list[str]:
         messages.append(f"the cluster did not become healthy in time: {state.health_wait.get('reason')}")
     # After a removal, the operator gives up the machines.
     messages += _model_copies.problems(state) if state.request.traits.uninstalls else []
-    return messages + _mac_outcome.failures(state)
+    return messages + _training_turn.failures(state) + _mac_outcome.failures(state)
 
 
 def _problems_of_node(state: RunState, name: str, not_started: bool) -> list[str]:

@@ -18,7 +18,7 @@ def loop(stage="selfplay_started", metrics_at=NOW - 9000, **changes):
     work = {**empty_record(WorkFolder), "path": "/w", "stage": stage, "metrics_at": metrics_at, "game_at": NOW - 60}
     running = {"role": "loop", "pid": 9, "started_at": NOW - 20000, "is_active": True, "work": work}
     unit = {"unit": "ringrift-training.service", "is_enabled": True, "result": "success", "last_lines": ["its end"]}
-    return {"uses_checkout": True, "restarts": 0, **running, **unit, **changes}
+    return {"uses_checkout": True, "restarts": 0, "declared": None, **running, **unit, **changes}
 
 
 def in_folder(service, **changes):

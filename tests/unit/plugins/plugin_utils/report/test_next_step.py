@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.tests.support.any_finding import any_findi
 PLAYBOOK = "ansible-playbook ringrift.p2p."
 NO_RESTART = ["--skip-tags", "restart"]
 PAST_EVENTS = [cause for cause, entry in _catalogue.CAUSES.items() if entry.is_over]
-SEVERE_PAST_EVENTS = ("TRAINING_KILLED.at_start", "TRAINING_KILLED.as_selfplay")
+SEVERE_PAST_EVENTS = ("TRAINING_KILLED.at_start", "TRAINING_KILLED.as_selfplay", "TRAINING_LOOP.ended")
 
 
 def next_command(stopped=(), **run):

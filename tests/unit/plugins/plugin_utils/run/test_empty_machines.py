@@ -21,6 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _checks
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _installation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings
 from ansible_collections.ringrift.p2p.tests.support import healthy, report_cases
 from ansible_collections.ringrift.p2p.tests.support.broken_nodes import empty
 
@@ -342,3 +343,29 @@ def test_an_earlier_cluster_with_a_token_gets_no_node_that_would_lack_it(rented)
     assert FRESH in judge(rented)["installations"]
     healthy.with_token({name: item for name, item in rented.items() if name != FRESH})
     assert judge(rented)["refused"][FRESH] == ["the controller does not have the cluster's token"]
+
+
+@pytest.mark.parametrize("is_declared", [True, False])
+def test_a_machine_without_tailscale_only_gets_its_declared_training(rented, is_declared):
+    for name in rented.keys() - {FRESH}:
+        software(rented, name)["has_access_policy"] = True
+    rented[FRESH]["observation"].update(overlay={"lacks_tun": True}, init="none", addresses=[])
+    entry = {"node": FRESH, "source": "a", "is_series": False, "iterations": 5, "options": [], "revision": ""}
+    point = {
+        "kind": "network",
+        "path": "/a",
+        "iteration": 0,
+        "finished_at": 0.0,
+        "problem": "",
+        "node": "",
+        "folder": "",
+    }
+    declared = {"lane": entry} if is_declared else {}
+    judgement = judge(rented, settings={"p2p_trainings": declared}, trainings=SavedTrainings(points={"lane": point}))
+    assert "installations" not in judgement
+    if is_declared:
+        assert sorted(judgement["before"]["nodes"][FRESH]["findings"]) == ["ONLY_TRAINS", "TRAINING_LOOP"]
+        assert judgement["before"]["state"]["expected"] == 8 and FRESH not in judgement["refused"]
+        assert judgement["trainings"]["starts"][FRESH]["entry"]["version"]["commit"] == COMMIT
+    else:
+        assert "declare a training" in finding_of(judgement)["remedy"]

@@ -189,8 +189,8 @@ def test_a_partial_copy_continues(loop, monkeypatch):
 
 
 def test_two_runs_do_not_copy_at_once(loop):
-    with loop.archive().locked(), pytest.raises(BlockingIOError):
-        loop.save()
+    with loop.archive().locked(), pytest.raises(OSError, match="another run"), loop.archive().locked(deadline=1):
+        pass
 
 
 def test_folders_of_one_name_have_their_own_series(loop, tmp_path):

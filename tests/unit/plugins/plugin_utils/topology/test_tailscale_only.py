@@ -7,6 +7,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.address import is_tailscale
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_text, _symptoms
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _plan
 from ansible_collections.ringrift.p2p.tests.support import healthy, plan_clusters
 
@@ -173,3 +174,13 @@ def test_the_plan_says_that_raft_is_switched_off(is_today):
         line for line in _plan_text.switched_off(judged(hosts_file(), observed)[1], observations) if "Raft" in line
     )
     assert ("checklist" in line) is is_today
+
+
+def test_userspace_tailscale_is_no_fault_on_the_node_of_a_declared_training():
+    observed = observed_today(hosts_file())
+    observed[LAST]["observation"]["overlay"]["userspace"] = True
+    entry = {"node": LAST, "source": "a", "is_series": False, "iterations": 5, "options": [], "revision": ""}
+    point = {"kind": "saved", "path": "/a", "iteration": 5, "finished_at": 0.0, "problem": "", "node": "", "folder": ""}
+    more = {"settings": {"p2p_trainings": {"lane": entry}}, "trainings": SavedTrainings(points={"lane": point})}
+    findings = healthy.judge_complete(hosts_file(), list(observed), observed, **more)["before"]["findings"]
+    assert "OVERLAY_DOWN" not in [item["code"] for item in findings]

@@ -1,0 +1,55 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gives a declared training a checkout for each of its commits. Their environments share one store."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import multiprocessing
+import os
+import shutil
+import typing as t
+
+from .._node import files, users
+from .._node.files import Files
+from .._node.privileges import acting_as
+from .._release import environment_link, installed
+from .._release.layout import ENVIRONMENT, STORE
+from .._ringrift import layout
+from .._training import records, runner
+from .._training.records import Entry, Version
+
+if t.TYPE_CHECKING:
+    from .._release.new_checkout import Installation
+
+
+def install(entry: Entry, installation: Installation, credential: str | None) -> dict[str, object]:
+    """Install the entry's commit as its user, and return the result. Raises OSError.
+
+    `installation` only has the paths of the interpreters that come before the machine's usual ones.
+    """
+    from .._release import new_checkout  # This is slow to import, and the other steps don't need it.
+
+    files.make_folders(f"{entry['base']}/{records.CODE}", owner=users.ids_of(entry["user"]))
+    paths = [python["path"] for python in installation["pythons"]]
+    found, is_named = installed.machine_pythons(Files(), paths), installation["is_python_named"]
+    installation = {**installation, "pythons": [python for python in found if python["path"] in paths or not is_named]}
+    context = multiprocessing.get_context("fork")
+    with concurrent.futures.ProcessPoolExecutor(1, context, runner.become, (entry["user"],)) as process:
+        result = process.submit(new_checkout.run, installation, credential, store=f"{entry['base']}/{STORE}").result()
+    if not result.get("failed") and not os.path.isfile(f"{installation['folder']}/{layout.TRAINING_LOOP}"):
+        return {"failed": True, "msg": f"the commit {installation['revision'][:12]} has no {layout.TRAINING_LOOP}"}
+    return result
+
+
+def delete_unused(entry: Entry, others: t.Iterable[Version | None]) -> None:
+    """Delete the checkouts and the environments that neither the entry nor the other versions have."""
+    folder = f"{entry['base']}/{records.CODE}"
+    kept = [version["code"] for version in (entry["version"], *others) if version]
+    with acting_as(users.ids_of(entry["user"])):
+        for name in os.listdir(folder):
+            if not any(f"{path}/".startswith(f"{folder}/{name}/") for path in kept):
+                shutil.rmtree(f"{folder}/{name}", ignore_errors=True)
+    names = (os.path.basename(os.path.realpath(f"{path}/{ENVIRONMENT}")) for path in kept)
+    environment_link.delete_unused(entry["base"], [f"{STORE}/{name}" for name in names])
