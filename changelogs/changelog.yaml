@@ -238,6 +238,9 @@ releases:
     release_date: '2026-12-22'
   1.3.0:
     changes:
+      breaking_changes:
+      - If a node keeps an option or a variable that you have removed, delete it from
+        ``/etc/ringrift/command``.
       bugfixes:
       - Restarts - working nodes are no longer restarted because they respond late.
       - Token - a run without ``orchestrator_cluster_token`` no longer removes the
@@ -258,6 +261,9 @@ releases:
     release_date: '2026-12-25'
   1.4.0:
     changes:
+      breaking_changes:
+      - Compare each ``status`` in the hosts file with the words that exclude a host,
+        which ``docs/reference/hosts-file.md`` lists.
       bugfixes:
       - Controller - runs work on macOS with many nodes, and with any locale.
       - Diagnosis - what could not be checked is reported as unknown, not as down.
@@ -285,6 +291,13 @@ releases:
     release_date: '2026-12-27'
   1.5.0:
     changes:
+      breaking_changes:
+      - Delete forgotten maintenance files, because nothing starts the orchestrator
+        while one exists. ``ansible p2p -b -m command -a 'find /etc/ringrift -name
+        maintenance'`` lists them.
+      - If a host has a name such as ``mbp-16gb`` and is no Mac, set its ``provider``.
+      - Run ``protect``. An old keeper may ignore maintenance until it is replaced
+        (``KEEPER_OUTDATED``).
       bugfixes:
       - Hosts file - a repair no longer gives a node an outdated file, which then
         spread to all nodes.
@@ -344,6 +357,8 @@ releases:
     release_date: '2027-01-03'
   1.6.0:
     changes:
+      breaking_changes:
+      - If you have a scheduled check, run ``schedule`` again.
       bugfixes:
       - Alerts - they are sent even if the controller's disk is full, and a deleted
         log no longer resolves its errors.
@@ -400,7 +415,7 @@ releases:
         GPU without work.
       release_summary: Repairs and updates reach GPUs that are at work. Every cause
         has its own name and alert, and a cluster is only called healthy if all of
-        it was checked. Before you upgrade, read ``docs/reference/upgrading.md``.
+        it was checked. Before you upgrade, read the porting guide below.
       security_fixes:
       - A webhook URL in a log is masked in reports and support bundles, and so are
         the secrets in ``.env.local``.
@@ -409,6 +424,9 @@ releases:
     release_date: '2027-01-04'
   1.7.0:
     changes:
+      breaking_changes:
+      - If a diagnosis reports ``CHECKOUT_DIFFERS.mixed``, run ``update``. Don't commit
+        those files.
       bugfixes:
       - A diagnosis only blames a change if most comparable nodes fail with it.
       - A gauntlet runs inside the orchestrator, and now delays a planned restart
@@ -549,7 +567,8 @@ releases:
         the results ``awaited_jobs`` and ``lost_jobs``.
       release_summary: Each task is one playbook, which ends with its result and also
         does the Mac's part. A planned restart keeps a training's model, and the chat
-        gives the cause of a problem and its cost. Before you upgrade, read ``docs/reference/upgrading.md``.
+        gives the cause of a problem and its cost. Before you upgrade, read the porting
+        guide below.
     fragments:
     - 1.7.0-busy.yml
     - 1.7.0-chat.yml
@@ -594,6 +613,8 @@ releases:
       - A name with look-alike letters or leading zeros, such as ``alpha-l`` or ``alpha-01``
         for ``alpha-1``, is no longer corrected. The run names the place and suggests
         the name. Type that name instead.
+      - A planned restart skips a voter unless more than half of the voters stay up.
+        Repair the other voters first.
       - A repair fails while a GPU node can't connect to the leader's port (``NO_WORK.leader_unreachable``).
         Give the node a route to the leader, or put it into maintenance.
       - A saved plan binds only which nodes are restarted, their commit, the edits
@@ -604,7 +625,7 @@ releases:
       - Each task has one spelling, which is its playbook. The settings ``orchestrator_update``,
         ``p2p_force_restart``, ``p2p_protect`` and ``p2p_protect_by_restart`` skipped
         the Mac, and are now refused. Run or import ``update``, ``restart`` or ``setup``
-        instead.
+        instead. To restart nothing, use ``protect``.
       - Every playbook refuses a name after ``-e`` or ``-l`` that it does not know,
         a variable that resembles a setting, and an invalid value of any setting.
         Correct or remove the name that the error prints. Your own playbook keeps
@@ -627,7 +648,9 @@ releases:
         To keep waiting for self-play, set ``p2p_busy`` to ``wait``.
       - The embedded orchestrator is removed, so no run can put an imitation on a
         GPU machine. A node that still has it is reported as ``EMBEDDED_ORCHESTRATOR``
-        and skipped. Run ``uninstall`` on that node.
+        and skipped. Run ``uninstall`` on that node. To install RingRift there, run
+        ``stabilize`` with ``-l``, and with ``orchestrator_repository`` if no other
+        node has RingRift.
       - The file ``plan.json`` has format 2, and a plan of an earlier release is refused.
         Repeat the preview. If a program reads ``premises``, use its new keys ``restarts``,
         ``commits``, ``edits`` and ``losses``.
@@ -785,7 +808,7 @@ releases:
         protect trainings and leadership without further settings. The interfaces
         that were kept for playbooks of earlier releases are removed. What any release
         has stored still opens, and the upgrade restarts no node. Before you upgrade,
-        read ``docs/reference/upgrading.md``.
+        read the porting guide below.
       removed_features:
       - All filters, and the lookups ``orchestrator_release`` and ``orchestrator_source``.
         Import the collection's playbooks, or apply its roles.
@@ -869,6 +892,8 @@ releases:
       - Every run that can change nodes exits with an error unless its result is ``done``.
         A script that should accept a ``stabilize`` that has skipped busy nodes must
         read ``result=`` in the summary line.
+      - If 2.0.0 has installed a node from a URL with a password, make its ``.git/config``
+        readable only by its owner, and change the password.
       - No run moves a node's branch that has unpushed commits. Push them, or rename
         the branch.
       - Nodes need Python 3.10 or later, and an older one is reported when it is checked.
@@ -883,6 +908,10 @@ releases:
         again. An older environment is refused with these commands.
       - The rollback of an update keeps the repairs of the same run, and also takes
         the Mac back. To undo the repairs too, run ``rollback`` once more.
+      - The scheduled check only copies models once you have run ``schedule.yml``
+        again. In a cron line of your own, set ``P2P_COPY_SECONDS`` to the seconds
+        that it may take.
+      - Today's RingRift starts no work by itself. Set ``orchestrator_autostart``.
       - '``rollback`` skips a node whose earlier files would make it a second leader,
         also with ``p2p_run=0``. Make the edit that ``next`` names, and run it again.'
       - '``run.required_step`` in ``report.json`` is an object instead of a list.
