@@ -9,5 +9,7 @@ breaking_changes:
   - A node with deployed code keeps running, and is skipped as ``DEPLOYED_CODE``. To give it a git checkout, run ``uninstall.yml -l <node>`` and then
     ``stabilize.yml -l <node>``. Its data, models and logs stay.
   - node_info - the option ``ignore_seed_edits`` and the facts ``dirty`` and ``changes`` are removed. Read ``edited_files`` and ``stale_files``.
+removed_features:
+  - The private module ``orchestrator_release``, which deployed the code.
 minor_changes:
   - A removed setting is also refused if only a node outside the limit has it.

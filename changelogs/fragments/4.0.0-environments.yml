@@ -9,6 +9,7 @@ minor_changes:
   - A node's first start has no soak, so one set-up with ``orchestrator_autostart`` builds a cluster and switches work on without that wait.
   - A new cluster's nodes start right after the Mac, without a check in between.
 bugfixes:
+  - With earlier RingRift, a machine is no longer installed without the token that its cluster uses.
   - An installation chooses the build of PyTorch from the driver and the architecture before it downloads anything, or names the driver that is
     needed.
   - An installation no longer accepts a release candidate of Python, or one for which the requirements have no wheels.

@@ -9,6 +9,7 @@ breaking_changes:
   - To keep SWIM or Raft, set ``RINGRIFT_SWIM_ENABLED`` or ``RINGRIFT_RAFT_ENABLED`` to ``true`` in ``orchestrator_environment``.
   - With ``orchestrator_consensus`` set to ``raft`` or ``hybrid``, no run switches Raft off. Unset it to have ``RAFT_ELECTS`` repaired.
   - A run skips a node of today's RingRift on which it would switch ``orchestrator_firewall`` on, because that closes no port there. Remove the setting.
+  - A cluster with ``PORT_PUBLIC`` is ``degraded``. Run ``setup.yml``, or mute the finding.
 minor_changes:
   - After the set-up, a Mac that starts after a failover waits instead of becoming a second leader, and a check on it reports ``MAC_WAITING``.
 bugfixes:

@@ -15,5 +15,6 @@ bugfixes:
   - An update checks the packages of a Mac on which the commit was made.
   - A rollback that the leader can't follow is refused before any change, and none changes the code under a service that is between two starts.
   - The checksum files of networks block no update, and stay as they are beside their network.
+  - The refusal of a new cluster shows the commands that it refers to, and a finding about an empty machine names the folder that was searched.
   - A cluster that has never started is no longer reported to have lost its quorum.
   - A check reports a GPU that gets no work because its evaluator keeps an old commit, and a model that earlier RingRift has overwritten between checks.
