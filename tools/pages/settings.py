@@ -24,6 +24,7 @@ Most operators only need the first table. `ansible-doc -t role ringrift.p2p.p2p 
 details of the others. Those about relays and the firewall are for [earlier RingRift](earlier-ringrift.md).
 """
 EVERYDAY = (
+    "p2p_trainings",
     "p2p_busy",
     "orchestrator_revision",
     "p2p_leader",
@@ -42,7 +43,7 @@ GROUPS = {
         "Restarts and jobs": "p2p_(batch|busy|soak|join_|window|answer_limit|stable_for|timeout|use_tags)",
         "Pauses, plans and leases": "p2p_(paused?_?|plan|lease_)",
         "Findings and reports": "p2p_(lag_|clock_|disk_|idle_|muted_|fail_on|reports_|evidence|run|mask_)",
-        "Trainings": "p2p_(trainings|networks_)",
+        "Trainings": "p2p_networks_",
         "Scheduled checks": "p2p_(notify|heartbeat_|check_)",
     },
     "orchestrator": {
