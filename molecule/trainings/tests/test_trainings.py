@@ -95,7 +95,7 @@ def operator():
     HOSTS_FILE.symlink_to(linked)
     for name in os.environ["LAB_NODES"].split():
         inventory.set_variables(name, orchestrator_environment=broken.COMMON_ENVIRONMENT)
-    SETTINGS.write_text(f"{SETTINGS.read_text()}orchestrator_autostart: true\np2p_soak: 5\n")
+    SETTINGS.write_text("orchestrator_autostart: true\np2p_soak: 5\n")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOME", str(HOME))
         patch.setenv("RINGRIFT_CLUSTER_AUTH_TOKEN_FILE", str(HOME / "token"))
