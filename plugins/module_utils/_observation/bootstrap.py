@@ -61,10 +61,10 @@ def main(arguments: "dict[str, object]") -> None:
     """Print the result of the entry point. The arguments come from `_direct_call`."""
     # Garbage collection would be wasted, because nearly every object is needed until the end.
     gc.set_threshold(100_000)
-    # Only an update's download needs TLS. Elsewhere, this entry keeps `http.client` from loading that library.
-    if arguments["entry_point"] != "_release.checkout_request":
-        sys.modules["ssl"] = None  # type: ignore[assignment]
     importer = MemoryImporter(json.loads(zlib.decompress(base64.b64decode(str(arguments["code"])))))
+    # Only the download of uv needs TLS. Elsewhere, this entry keeps `http.client` from loading that library.
+    if "ringrift_node/_release/uv.py" not in importer.sources:
+        sys.modules["ssl"] = None  # type: ignore[assignment]
     sys.meta_path.insert(0, importer)
     entry_point = importlib.import_module(f"ringrift_node.{arguments['entry_point']}")
     sys.stdout.write(json.dumps(entry_point.run(arguments["parameters"], bool(arguments.get("_ansible_check_mode")))))

@@ -8,10 +8,13 @@ from __future__ import annotations
 import ast
 import importlib.util
 import io
+import json
+import subprocess
+import sys
 import zipfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _direct_call, _node_code
 
 SOURCES = _node_code.all_sources()
 
@@ -40,6 +43,7 @@ def imported_paths(path):
         "_service.locks_request",
         "_service.watch_request",
         "_release.checkout_request",
+        "_trainer.steps",
         "_undo.entry",
     ],
 )
@@ -47,6 +51,23 @@ def test_everything_that_a_sent_module_imports_is_sent(entry_point):
     sent = _node_code.needed_by(entry_point)
     assert f"ringrift_node/{entry_point.replace('.', '/')}.py" in sent
     assert {imported for path in sent for imported in imported_paths(path)} <= sent.keys()
+
+
+@pytest.mark.parametrize("entry_point", ["_release.checkout_request", "_trainer.steps", "_observation.probe_runner"])
+def test_every_sent_module_can_be_imported_in_a_direct_call(entry_point):
+    names = [path.removesuffix(".py").replace("/", ".") for path in _node_code.needed_by(entry_point)]
+    arguments = {"entry_point": entry_point, "code": _node_code.packed(entry_point), "parameters": {}}
+    program = _direct_call.PROGRAM.decode().partition('if __name__ == "__main__"')[0]
+    program += f"""
+load = importlib.import_module
+def load_all(_name):
+    for name in {names}:
+        load(name)
+    sys.exit(0)
+importlib.import_module = load_all
+main(json.load(sys.stdin))
+"""
+    subprocess.run([sys.executable, "-c", program], input=json.dumps(arguments), text=True, check=True)
 
 
 def test_modules_that_no_probe_imports_are_not_sent():
