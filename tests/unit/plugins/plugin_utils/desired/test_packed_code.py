@@ -57,7 +57,7 @@ def test_everything_that_a_sent_module_imports_is_sent(entry_point):
 def test_every_sent_module_can_be_imported_in_a_direct_call(entry_point):
     names = [path.removesuffix(".py").replace("/", ".") for path in _node_code.needed_by(entry_point)]
     arguments = {"entry_point": entry_point, "code": _node_code.packed(entry_point), "parameters": {}}
-    program = _direct_call.PROGRAM.decode().partition('if __name__ == "__main__"')[0]
+    program = _direct_call.PROGRAM.decode().rpartition('if __name__ == "__main__"')[0]
     program += f"""
 load = importlib.import_module
 def load_all(_name):
