@@ -23,7 +23,7 @@ from ...module_utils._ringrift.layout import HOSTS_FILE, STATE_FOLDER
 from ...module_utils._service import job_processes
 from ...module_utils._service.operation import ServiceControl
 from ...module_utils._starts import managed_options
-from .._base._node_plan import NodePlan
+from .._base._node_plan import AdvertisedValues, NodePlan
 from .._facts import _features
 from .._facts._facts import file_digest, file_mode, has_file
 from . import (
@@ -241,10 +241,15 @@ class DesiredNode:
     @functools.cached_property
     def files_are_current(self) -> bool:
         """Whether the files on the node can be kept, because they have the desired effect and are unmodified."""
-        return self._has_desired_effect() or any(
-            dataclasses.replace(self, plan={**self.plan, **before}, rewrite=False)._has_desired_effect()
-            for before in (*self.plan["before_probes"], *self.plan["before_overlay"], *self.plan["before_failover"])
-        )
+        return not self.rewrite and (self._has_desired_effect() or self._earlier_values is not None)
+
+    @functools.cached_property
+    def _earlier_values(self) -> AdvertisedValues | None:
+        """The values in the node's files, if those are as good as the planned ones."""
+        for before in (*self.plan["before_probes"], *self.plan["before_overlay"], *self.plan["before_failover"]):
+            if dataclasses.replace(self, plan={**self.plan, **before}, rewrite=False)._has_desired_effect():
+                return before
+        return None
 
     def _has_desired_effect(self) -> bool:
         written = self.observation["written"]
@@ -281,7 +286,9 @@ class DesiredNode:
         )
 
     def rewritten(self, plan: NodePlan) -> DesiredNode:
-        """Return a copy with this plan that writes all files, for a node that is restarted anyway."""
+        """Return a copy with this plan that writes all files. Earlier values stay, so that it needs no restart."""
+        if (self.rewrite or not self._has_desired_effect()) and self._earlier_values:
+            plan = {**plan, **self._earlier_values}
         return dataclasses.replace(self, plan={**plan, "coordinator": self.plan["coordinator"]}, rewrite=True)
 
     @functools.cached_property

@@ -121,3 +121,19 @@ def test_a_tailscale_address_leaves_the_lists_without_a_restart():
         before, run = operator.processes(), operator.type(f"{STABILIZE} -e p2p_gone={gone}")
         assert not listing(operator, f"{address}:8770"), operator.transcript()
         assert (run.report["result"]["status"], operator.processes()) == ("done", before)
+
+
+def test_a_tailscale_address_leaves_the_lists_of_all_followers_without_a_restart():
+    with simulation.at_work(leader="hetzner-0") as operator:
+        file = operator.cluster.hosts_file
+        file.write_text(f"coordinator_nodes: [hetzner-0]\n{file.read_text()}")
+        operator.type(f"{PLAY}setup.yml")
+        gone = operator.workers[0]
+        address = re.search(rf"  {gone}:\n(?:    .*\n)*?    tailscale_ip: (\S+)", file.read_text())[1] + ":8770"
+        operator.cluster.machines[gone].power_off()
+        operator.cluster.sleep(900)
+        before = operator.processes()
+        assert len(listing(operator, address)) > 1
+        run = operator.type(f"{STABILIZE} -e p2p_gone={gone}")
+        assert (run.report["result"]["status"], listing(operator, address)) == ("done", []), operator.transcript()
+        assert operator.processes() == before
