@@ -41,8 +41,9 @@ def release(node):
     return containers.execute(node, "readlink", f"{PATHS[node]}/current", check=False).strip()
 
 
-def as_owner(node, script):
-    owner = containers.execute(node, "stat", "-c", "%U", PATHS[node]).strip()
+def as_owner(node, script, of=None):
+    """Run a script in the node's folder, as the owner of that folder or of the path `of`."""
+    owner = containers.execute(node, "stat", "-L", "-c", "%U", of or PATHS[node]).strip()
     return containers.execute(node, "runuser", "-u", owner, "--", "sh", "-ec", f"cd {PATHS[node]}; {script}").strip()
 
 
@@ -63,7 +64,9 @@ def first_release(tmp_path_factory):
     history.play(history.Run("52661b40", {BESIDE_CHECKOUT: {}}), *OPTIONS)
     assert release(EMPTY) == first != release(BESIDE_CHECKOUT)
     for node in DEPLOYED:
-        as_owner(node, "mkdir -p releases/models; " + "; ".join(f"echo kept >{path}" for path in KEPT))
+        # An orchestrator that runs as root owns its data, also in another user's checkout.
+        script = "mkdir -p releases/models; " + "; ".join(f"echo kept >{path}" for path in KEPT)
+        as_owner(node, script, of=f"{PATHS[node]}/current/data")
     return first
 
 
@@ -103,6 +106,6 @@ def test_the_printed_step_gives_a_checkout_and_keeps_the_data(first_release, nod
     assert done.report["after"]["nodes"][node]["connected"]
     assert as_owner(node, "git rev-parse HEAD") == origin.git("rev-parse", "HEAD")
     (pid,) = processes(node)
-    assert as_owner(node, f"readlink /proc/{pid}/cwd") == PATHS[node]
+    assert as_owner(node, f"readlink /proc/{pid}/cwd", of=f"/proc/{pid}") == PATHS[node]
     assert not release(node)
     assert [as_owner(node, f"cat {path.removeprefix('current/')}") for path in KEPT] == ["kept"] * len(KEPT)
