@@ -114,7 +114,7 @@ IMPORT_ERROR: Exception | None = None
 try:
     if _versions.problem() is None:
         from ..module_utils._node import address as addresses
-        from ..plugin_utils._base import _macos, _providers, _regular_file, _settings
+        from ..plugin_utils._base import _bytecode, _macos, _providers, _regular_file, _settings
         from ..plugin_utils._base._host import Host
         from ..plugin_utils._base._name_matching import NameMatcher
         from ..plugin_utils._base._ssh import NOT_INTERACTIVE
@@ -348,6 +348,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
                 f"Nothing was changed. The collection can't be loaded: {type(IMPORT_ERROR).__name__}: {IMPORT_ERROR}\n"
                 "Install the collection or its environment again."
             )
+        # Ansible loads the other plugins after the inventory, and these import most of the code.
+        _bytecode.enable_cache()
         if not (_is_configuration(path) or _is_hosts_file(path)):
             self._parse_other(inventory, loader, path, cache)
             return
