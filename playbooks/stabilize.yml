@@ -38,6 +38,10 @@
     - name: Prepare
       tags: *repairs
       block:
+        # Ansible evaluates `end_host` once per host, and each evaluation takes longer with more hosts.
+        - name: End here if there is nothing to do
+          ansible.builtin.meta: end_play
+          when: p2p_judged.is_idle
         - name: Skip nodes without work
           ansible.builtin.meta: end_host
           when: inventory_hostname not in __p2p_preparation.nodes | default({})
@@ -52,6 +56,9 @@
     - name: Restart
       tags: *repairs
       block:
+        - name: End here if there is nothing to do
+          ansible.builtin.meta: end_play
+          when: p2p_judged.is_idle
         - name: Skip nodes without work
           ansible.builtin.meta: end_host
           when: inventory_hostname not in p2p_judged.at_work
