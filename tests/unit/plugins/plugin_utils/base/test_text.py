@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible.template import is_trusted_as_template, trust_as_template
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 
 
@@ -32,3 +33,7 @@ def test_a_table_cell_contains_no_html_link_or_column():
 def test_long_lists_and_times_are_abbreviated():
     assert _text.join_names(["a", "b"]) == "a, b" and _text.join_names(list("abcdefgh"), 3) == "a, b and 6 more"
     assert [_text.format_duration(each) for each in (3.4, 180, 3900, 9000)] == ["3 s", "3 min", "65 min", "2 h 30 min"]
+
+
+def test_printable_text_is_not_trusted_as_a_template():
+    assert not is_trusted_as_template(_text.printable(trust_as_template("{{ 1 }}")))
