@@ -143,7 +143,7 @@ class ModuleExit(BaseException):
 
 
 class Task(types.SimpleNamespace):
-    def copy(self):
+    def copy(self, exclude_tasks):
         return copy.copy(self)
 
 

@@ -54,7 +54,8 @@ def module_caller(caller: ActionBase, variables: Variables) -> ModuleCaller:
     """Return a function that calls a module through its own action plugin, as a task would."""
 
     def call(module: str, arguments: t.Mapping[str, object], check_mode: bool) -> TaskResult:
-        task = caller._task.copy()
+        # Otherwise, Ansible would also copy every other task of the block.
+        task = caller._task.copy(exclude_tasks=True)
         task.action = module if "." in module else f"ringrift.p2p.{module}"
         task.args, task.check_mode = {**_defaults(caller, task.action), **arguments}, check_mode
         action = caller._shared_loader_obj.action_loader.get(
