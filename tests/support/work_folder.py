@@ -38,10 +38,10 @@ class WorkFolder:
     def stage(self, iteration, stage, **details):
         self.write({"progress.json": {"iteration": iteration, "stage": stage, **details}})
 
-    def finish(self, candidate, promoted=True, is_interrupted=False, **changes):
+    def finish(self, candidate, promoted=True, is_interrupted=False, data=None, **changes):
         """End the next iteration. An interrupted one has its row, but has not replaced the best network."""
         number = len(self.rows) + 1
-        data, networks = f"data {number}", {"candidate": digest(candidate), "best": digest(self.best)}
+        data, networks = data or f"data {number}", {"candidate": digest(candidate), "best": digest(self.best)}
         training = {"training_data": {"iteration_sha256": digest(data)}, "evaluation_identity": networks}
         row = {"iteration": number, "training": training, "promoted": promoted, "train_window": self.window}
         self.rows.append({**row, "git_sha": "4b61345", "data_quality_fingerprint": {}, **changes})

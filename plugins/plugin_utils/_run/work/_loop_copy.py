@@ -8,6 +8,7 @@ import shutil
 import time
 from pathlib import Path
 
+from ....module_utils._node.model_copy import Source
 from ....module_utils._observation.schema import WorkFolder
 from ....module_utils._ringrift import layout
 from ..._base import _series
@@ -30,6 +31,7 @@ class LoopCopy:
     def __init__(self, node: Machine, work: WorkFolder, archive: Archive, revision: str = "") -> None:
         """Prepare the copy. `revision` is the commit of the node's checkout, if the loop runs that."""
         self._node, self._work, self._archive, self._revision = node, work, archive, revision
+        self._link = _model_transfer.Link()
 
     def run(self) -> Series:
         """Return the series that has the copy. The caller holds the lock. Raises TransferFailed and OSError."""
@@ -67,7 +69,7 @@ class LoopCopy:
         source = _model_transfer.inspect(self._node, self._work["metrics_path"])
         if source is None or source["size"] > MAX_METRICS_BYTES:
             return None
-        copy = _model_transfer.download(self._node, self._work["metrics_path"], source, self._archive.incoming)
+        copy = self._download(self._work["metrics_path"], source)
         return _loop_metrics.without_torn_row(copy.read_bytes())
 
     def _fetch(self, series: Series, name: str, digest: str = "") -> tuple[str, Path] | None:
@@ -78,10 +80,11 @@ class LoopCopy:
         source = _model_transfer.inspect(self._node, path)
         if source is None or digest not in ("", source["sha256"]):
             return None
-        copy = series.find(source["sha256"]) or _model_transfer.download(
-            self._node, path, source, self._archive.incoming
-        )
+        copy = series.find(source["sha256"]) or self._download(path, source)
         return (source["sha256"], copy) if _series.is_whole(copy) else None
+
+    def _download(self, path: str, source: Source) -> Path:
+        return _model_transfer.download(self._node, path, source, self._archive.incoming, self._link)
 
     def _store_set(self, series: Series, metrics: bytes, needs: Needs, files: dict[str, tuple[str, Path]]) -> None:
         digests = {name: digest for name, (digest, _path) in files.items()}

@@ -5,6 +5,7 @@
 
 import base64
 import contextlib
+import dataclasses
 import re
 import time
 import typing as t
@@ -56,15 +57,28 @@ def inspect(source: Machine, path: str, modified: float | None = None) -> model_
     return file
 
 
-def download(source: Machine, path: str, file: model_copy.Source, folder: Path) -> Path:
+@dataclasses.dataclass
+class Link:
+    """The size of the next part from one machine. It lasts from one file to the next."""
+
+    part_bytes: int = FIRST_PART_BYTES
+
+    def record(self, size: int, seconds: float) -> None:
+        """Adapt to the time that a part has taken. A file's short last part mostly shows the delay of a call."""
+        fitting = int(size * PART_SECONDS / max(seconds, 0.1))
+        if seconds > PART_SECONDS or fitting > self.part_bytes:
+            self.part_bytes = max(fitting, FIRST_PART_BYTES // 2)
+
+
+def download(source: Machine, path: str, file: model_copy.Source, folder: Path, link: Link) -> Path:
     """Return a verified copy in a folder, and continue any earlier attempt there. Raises TransferFailed and OSError."""
-    copy_path, size = folder / file["sha256"], FIRST_PART_BYTES
+    copy_path = folder / file["sha256"]
     folder.mkdir(exist_ok=True)
     with copy_path.open("ab", buffering=0) as stream:
         if stream.tell() < file["size"]:
             model_copy.check_room(str(copy_path), file["size"] - stream.tell())
         while (offset := stream.tell()) < file["size"]:
-            began, size = time.time(), min(size, model_copy.PART_BYTES, file["size"] - offset)
+            began, size = time.time(), min(link.part_bytes, model_copy.PART_BYTES, file["size"] - offset)
             response = _step(source, step="read", path=path, modified=file["modified"], offset=offset, size=size)
             try:
                 part = base64.b64decode(str(response.get("content")), validate=True)
@@ -73,7 +87,7 @@ def download(source: Machine, path: str, file: model_copy.Source, folder: Path) 
             if len(part) != size:
                 raise TransferFailed("the node's response is invalid")
             stream.write(part)
-            size = max(int(size * PART_SECONDS / max(time.time() - began, 0.1)), FIRST_PART_BYTES // 2)
+            link.record(size, time.time() - began)
     if _series.digest_of(copy_path) != file["sha256"]:
         copy_path.unlink()
         raise TransferFailed(f"the copy's SHA-256 digest differs from that of {path}")

@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import model_co
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import work_folders
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _network_archive, _series
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _loop_copy
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _loop_copy, _model_transfer
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work._model_transfer import TransferFailed
 from ansible_collections.ringrift.p2p.tests.support.work_folder import WorkFolder
 
@@ -186,6 +186,23 @@ def test_a_partial_copy_continues(loop, monkeypatch):
     assert loop.reads[0] == ("best.pth", 20000)
     assert set_of(series)["models/best.pth"] == "n" * 30000
     assert not loop.archive().incoming.exists()
+
+
+def test_only_the_first_large_file_begins_with_a_small_part(loop):
+    size = 2 * _model_transfer.FIRST_PART_BYTES
+    loop.finish("n" * size, data="d" * size)
+    loop.save()
+    assert [name for name, offset in loop.reads if offset] == ["best.pth"]
+
+
+@pytest.mark.parametrize(
+    ("size", "seconds", "next_size"),
+    [(4_000_000, 2.5, 8_000_000), (4_000_000, 20.0, 1_000_000), (1000, 1.0, 4_000_000), (1000, 9.0, 256 * 1024)],
+)
+def test_the_next_part_fits_the_link(size, seconds, next_size):
+    link = _model_transfer.Link(4_000_000)
+    link.record(size, seconds)
+    assert link.part_bytes == next_size
 
 
 def test_two_runs_do_not_copy_at_once(loop):
