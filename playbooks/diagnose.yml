@@ -46,5 +46,9 @@
         - name: End here unless this is the scheduled check, and a model is missing or not saved
           ansible.builtin.meta: end_play
           when: p2p_report_written.failing_later is not defined
+        # Each task that a node skips would still cost a process.
+        - name: Skip nodes without work
+          ansible.builtin.meta: end_host
+          when: inventory_hostname not in p2p_report_written.copying_hosts
         - name: Copy these models, now that any alert has been sent
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: after_check}

@@ -5,7 +5,8 @@
 
 Everything on the controller is real: inventory, modules built and sent, the door, the judgement, the report. Only the
 connection is a stub, which answers `node_info` with the node's observation, a module that `says` names with that
-(`MODULE` of all, `MODULE HOST` of one), and anything else as if nothing changed.
+(`MODULE` of all, `MODULE HOST` of one), and anything else as if nothing changed. Only `model_file` really runs, on
+this machine's files.
 """
 
 import json
@@ -19,6 +20,9 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import schema, work_folders
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layout
 from ansible_collections.ringrift.p2p.tests.support import healthy
 
 CONNECTION = """
@@ -31,7 +35,7 @@ options:
     description: Where the answers and the log are.
     env: [{name: RECORDED_FOLDER}]
 '''
-import contextlib, os, time
+import contextlib, os, subprocess, sys, time
 from ansible import constants
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.connection import ConnectionBase
@@ -84,6 +88,9 @@ class Connection(ConnectionBase):
             raise AnsibleConnectionFailure("no route to host")
         if looked:
             return int(bool({"run_pause", f"run_pause {host}"}.intersection(said))), b"", b""
+        if b'"_node.model_copy"' in (in_data or b""):
+            done = subprocess.run([sys.executable], input=in_data, capture_output=True)
+            return done.returncode, done.stdout, done.stderr
         if name != "node_info":
             answer = next((answer for answer in (f"{name} {host}", name) if answer in said), None)
             place = answer and os.path.join(folder, "says", answer)
@@ -150,6 +157,7 @@ class Nodes:
             "ansible_become": False,
             "p2p_window": 2,
             "p2p_reports_directory": str(folder / "reports"),
+            "p2p_networks_directory": str(folder / "networks"),
             "p2p_lease_path": str(folder / "lease"),
         }
         (folder / "inventory" / "group_vars" / "all.yml").write_text(json.dumps(settings), encoding="utf-8")
@@ -164,6 +172,27 @@ class Nodes:
         """What every node, or the one of that number, answers to a module from now on."""
         name = module if number is None else f"{module} {healthy.address(number)}"
         (self.folder / "says" / name).write_text(json.dumps({"changed": False, **answer}), encoding="utf-8")
+
+    def runs_loop(self, number: int, work_folder: pathlib.Path) -> None:
+        """Let a node report a running training loop, with the current state of this folder."""
+        loop: schema.TrainingService = {
+            "role": "loop",
+            "pid": 900,
+            "started_at": healthy.NOW,
+            "uses_checkout": True,
+            "unit": None,
+            "is_enabled": False,
+            "is_active": True,
+            "result": None,
+            "restarts": 0,
+            "work": work_folders.read(Files(), str(work_folder), str(work_folder / layout.METRICS)),
+            "last_lines": [],
+            "declared": None,
+        }
+        path = self.folder / "answers" / healthy.address(number)
+        response = json.loads(path.read_text(encoding="utf-8"))
+        response["observation"]["services"] = [loop]
+        path.write_text(json.dumps(response), encoding="utf-8")
 
     def run(self, *words: str, counting: bool = False, forks: int = 50, place: pathlib.Path = ROOT) -> dict:
         """Runs a program of Ansible in `place`: `{status, output, wall, cpu (seconds), memory (MB at its peak)}`."""

@@ -19,7 +19,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation import ma
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import RunningOrchestrator
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _drop_in
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule
 from ansible_collections.ringrift.p2p.tests.support import healthy, recorded_runs
+from ansible_collections.ringrift.p2p.tests.support.work_folder import WorkFolder
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 pytestmark = pytest.mark.slow
@@ -47,6 +49,33 @@ def test_a_healthy_cluster_needs_one_call_per_node(nodes, playbook):
     # Other tasks run once, on the first host.
     assert {count for name, count in tasks.items() if name != first} == {1}, nodes.tasks()
     assert tasks[first] <= 8, nodes.tasks()
+
+
+def test_an_idle_run_ends_each_play_once_for_all_hosts(nodes):
+    output = nodes.run("playbook", "ringrift.p2p.stabilize", "-vv")["output"]
+    assert "META: ending play\n" in output
+    assert "META: ending play for " not in output
+
+
+def test_a_run_caches_the_bytecode_of_the_shared_code(nodes, tmp_path, monkeypatch):
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)
+    monkeypatch.setenv("PYTHONPYCACHEPREFIX", str(tmp_path))
+    assert nodes.play("status")["status"] == 0
+    assert list(tmp_path.glob("**/plugin_utils/_run/_state.*.pyc"))
+    assert list(tmp_path.glob("**/module_utils/_observation/schema.*.pyc"))
+
+
+def test_a_scheduled_check_saves_a_loop_without_more_tasks_on_other_nodes(tmp_path, monkeypatch):
+    monkeypatch.setenv(_schedule.COPY_VARIABLE, "800")
+    nodes, loop = fake_nodes.Nodes(tmp_path, 7, dead=(5,)), WorkFolder(tmp_path / "lane")
+    loop.begin()
+    loop.finish("trained")
+    nodes.runs_loop(6, loop.path)
+    done = nodes.run("playbook", "ringrift.p2p.diagnose", "-e", "p2p_fail_on=low", counting=True)
+    assert done["status"] == 2, done["output"]
+    assert (tmp_path / "networks/nebius-6/lane-1/continue/models/best.pth").read_text() == "trained"
+    tasks = collections.Counter(host for host, _how, _name in nodes.tasks())
+    assert {host for host, count in tasks.items() if count > 1} == {"hetzner-0", "nebius-6"}
 
 
 def test_an_unreachable_node_does_not_stop_the_run(tmp_path):

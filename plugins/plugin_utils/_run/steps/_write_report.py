@@ -78,7 +78,9 @@ class WriteReport(_task_context.ControllerAction):
         _schedule_trial.record(result["ansible_stats"]["data"]["p2p_report"], outcomes)
         result = _finished(report, result, judgement)
         if state.only_diagnoses and _model_copies.turn(state, ()):
-            return {**result, "failing": [], "failing_later": result["failing"]}
+            # This task's host stays in the play, so that the run can still fail at its end.
+            hosts = [task_vars["inventory_hostname"], *_model_copies.source_nodes(state)]
+            return {**result, "failing": [], "failing_later": result["failing"], "copying_hosts": hosts}
         awaited = _long_wait.awaited_nodes(report) if "long_wait" in setup["settings"] else []
         # A Mac is in no play, and has its turn after the wait.
         awaited = [name for name in awaited if name in task_vars["groups"]["p2p"]]

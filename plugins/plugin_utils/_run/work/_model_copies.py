@@ -68,6 +68,12 @@ def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
     }
 
 
+def source_nodes(state: RunState) -> list[str]:
+    """Return the nodes from which a scheduled check copies a loop or a model."""
+    fetch = state.plan.get("model_fetch")
+    return [*unsaved_nodes(state, state.plan), *(fetch["models"] if fetch else ())]
+
+
 def copy_name(node: str, path: str, modified: float) -> str:
     """Return the file name of a copy. It differs for each training, and RingRift's promotion ignores it."""
     variant = os.path.basename(path).removeprefix(CANDIDATE_PREFIX).removesuffix(".pth")
