@@ -111,7 +111,7 @@ safety: host ## every startup method with every operation in the lab (tmux); OPT
 
 keeper: operator drill overload ## all tests of the keeper that take real time
 
-bench: setup ## the growth of the evaluation, and the duration of runs in the lab; OPTIONS="lab --nodes 7 --checkouts ../before ." chooses
+bench: setup ## the cost of checks, the growth of the evaluation, and the duration of runs in the lab; OPTIONS="lab --nodes 7 --checkouts ../before ." chooses
 	$(BIN)/python tools/bench/run.py $(if $(SHORT),evaluation,$(OPTIONS))
 
 # --- Parts of the three levels
