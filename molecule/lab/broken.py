@@ -57,6 +57,8 @@ HANGING = os.environ.get("LAB_FIELD_HUNG", HUNG).split()
 COMMON_ENVIRONMENT = {"RINGRIFT_FIELDLIKE_SCALE": f"{FIELD_SCALE:g}"}
 if os.environ.get("LAB_FIELD_SELFPLAY"):
     COMMON_ENVIRONMENT.update(RINGRIFT_FIELDLIKE_SELFPLAY="1", RINGRIFT_SELFPLAY_AUTOSTART="1")
+    # A check reports a leader without this switch as a fault.
+    COMMON_ENVIRONMENT.update(RINGRIFT_TRAINING_AUTOSTART="1")
 COORDINATOR_BY_ENVIRONMENT = "vultr-a100-40gb"
 ENV_LOCAL = "# copied from the coordinator\nRINGRIFT_IS_COORDINATOR=true\nRINGRIFT_LOG_LEVEL=INFO\n"
 # It has nothing to do with RingRift, and its process has the number in a stale claim.
