@@ -73,6 +73,17 @@ def wait_until(condition):
         time.sleep(0.3)
 
 
+def wait_for_grace_period(name):
+    """Wait until a disconnected node is no longer taken to be starting."""
+
+    def uptime():
+        return json.loads(containers.execute(name, "curl", "-fsS", f"127.0.0.1:{topology.PORT}/health"))[
+            "uptime_seconds"
+        ]
+
+    time.sleep(max(0, inventory.JOIN_GRACE - uptime()))
+
+
 def findings(done, code):
     return [item for item in done.report["after"]["findings"] if item["code"] == code]
 
@@ -173,6 +184,7 @@ def test_raft_is_found_in_every_installation_and_the_mac_is_not_blamed():
 
 
 def test_a_limit_does_not_change_the_view_of_the_voters():
+    wait_for_grace_period("vast-30274241")
     hung = ["hetzner-cpu2", "nebius-backbone-1"]
     for name in hung:
         send_signal(name, "STOP")
@@ -377,8 +389,7 @@ def test_a_leader_with_another_token_is_reported():
     reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", "only-on-the-mac")
     try:
         wait_until(lambda: MAC in leaders() and not any(health(name).get("leader_id") for name in VOTERS))
-        # Until then, a disconnected node is taken to be starting.
-        wait_until(lambda: health(MAC).get("uptime_seconds", 0) > inventory.JOIN_GRACE)
+        wait_for_grace_period(MAC)
         done = run(DIAGNOSE)
     finally:
         reload_mac("RINGRIFT_CLUSTER_AUTH_TOKEN", "")
