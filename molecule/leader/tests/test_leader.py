@@ -400,6 +400,11 @@ def test_a_leader_with_another_token_is_reported():
 
 
 def test_undoing_all_runs_leaves_the_original_hosts_file_on_every_node(original_hosts_file):
+    # Only a change of leader edits this cluster's hosts file. The rollback skips the voters that have Raft off.
+    untouched = next(name for name in VOTERS if "p2p.conf" not in containers.execute(name, "ls", "/etc/ringrift"))
+    kill_mac()
+    assert_leads(run(f"{STABILIZE} -e p2p_leader={untouched} {MAC_IS_OFF}"), untouched)
+    start_mac()
     assert all(hosts_file_of(name) != original_hosts_file for name in MANAGED)
     done = run(f"{ROLLBACK} -e p2p_run=0 -e p2p_busy=restart")
     assert "Raft would be enabled on it again" in " ".join(done.said.split()), done.said[-8000:]
