@@ -32,7 +32,7 @@ MAX_FAILURES = 3
 RETRY_SECONDS, POLL_SECONDS, LOG_BYTES = 30.0, 1.0, 64 * 1024
 # RingRift's worker claims nothing while a command line has `train_`. This process ends with the runner.
 CORDON = "ringrift-p2p-train_runner/cat"
-_ERROR = re.compile(r"\[(ERROR|CRITICAL)\]|\w(Error|Exception):|: error: ")
+_ERROR = re.compile(r"\b(ERROR|CRITICAL)\b|\w(Error|Exception):|: error: ")
 
 
 def loop_command(version: Version, work: str, folder: str | None = None, *options: str) -> list[str]:

@@ -48,7 +48,7 @@ def replacements(cluster):
             return loop.status, "killed"
         loop.exit(0)
         if is_broken or (cluster.fails_iterations and not is_trial):
-            return 0, "[ERROR] export failed:"
+            return 0, "ERROR:minimal_alphazero:  export failed:"
         if is_trial:
             work.write({"iter_001.npz": "data"})
         else:
