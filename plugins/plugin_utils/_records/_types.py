@@ -103,6 +103,7 @@ class Progress(t.TypedDict):
     commit: t.NotRequired[t.Annotated[str, "the commit to which an update leads"]]
     others: t.NotRequired[t.Annotated[list[str], "the nodes outside the limit that are not known to run it"]]
     kept: t.NotRequired[t.Annotated[list[str], "the nodes that keep their commit, because a training service runs it"]]
+    trainings: t.NotRequired[t.Annotated[list[str], "the nodes that only remain because of a declared training"]]
     version: t.NotRequired[t.Annotated[str, "the version text of a new cluster's leader"]]
 
 

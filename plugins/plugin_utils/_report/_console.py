@@ -40,7 +40,7 @@ class Stage(t.NamedTuple):
 StageName = t.Literal[
     "Check the inventory", "Observe", "Show the plan", "Prepare", "Restart", "Prepare the rollback",
     "Roll back", "Plan", "Verify", "Restart the Mac", "Fetch missing models", "Finish the task", "Report",
-    "Install RingRift", "Continue the task", "Start the leader", "Wait for jobs",
+    "Install RingRift", "Continue the task", "Start the leader", "Wait for jobs", "Apply the declared trainings",
     "Pause or resume the runs", "Pack the files of a run for support", "Show the status",
     "Schedule the check", "Fetch the hosts file",
 ]  # fmt: skip
@@ -55,6 +55,7 @@ STAGES: dict[StageName, Stage] = {
     "Plan": Stage("planning", ""),
     "Verify": Stage("verifying", "verified", observes=True, verifies=True),
     "Restart the Mac": Stage("restarting the Mac", ""),
+    "Apply the declared trainings": Stage("trainings", ""),
     "Fetch missing models": Stage("copying models", ""),
     "Finish the task": Stage("finishing", ""),
     "Report": Stage("reporting", ""),

@@ -31,10 +31,12 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
     """Return what a run has left of its task. `commit` is the one that an update brings or a rollback takes away."""
     request = _request.remainder(run)
     nodes = []
+    # The findings show what is left of a declared training, but not that an uninstall waits for it.
+    shown = () if request.traits.uninstalls else run["progress"].get("trainings", ())
     for name, obstacle in run["progress"]["remaining"].items():
         # A protection would skip the node again. Its finding UNPROTECTED has the step that helps.
         is_futile = request.traits.protects and obstacle["reason"] == "skipped"
-        if (name in managed or request.traits.renews_processes) and not is_futile:
+        if (name in managed or request.traits.renews_processes) and not is_futile and name not in shown:
             nodes.append(name)
     # Without a commit, the revision may not exist, or may be another one later.
     if not request.traits.goal or not nodes or (request.traits.updates and not commit):

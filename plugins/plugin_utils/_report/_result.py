@@ -87,5 +87,6 @@ def _count(goal: Goal, progress: Progress) -> str:
         "uninstall": (("is", "are"), "without the collection"),
         "protect": (("is", "are"), "protected"),
     }[goal]
-    reached = len(set(progress["nodes"]) - progress["remaining"].keys())
+    missed = progress["remaining"].keys() - progress.get("trainings", ())
+    reached = len(set(progress["nodes"]) - missed)
     return f"{reached} of {_text.pluralize(total, 'node')} {verb[total != 1]} {rest}" if total else ""

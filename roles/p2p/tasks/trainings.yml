@@ -6,7 +6,7 @@
   ansible.builtin.include_tasks: paused.yml
   run_once: true
 
-- name: Start, change, move and stop the declared trainings
+- name: Apply the declared trainings
   ansible.builtin.include_role: {name: ringrift.p2p.trainer, tasks_from: apply}
   when: not p2p_stopped
 

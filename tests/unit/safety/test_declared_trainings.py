@@ -153,6 +153,8 @@ def test_a_commit_that_fails_its_trial_fails_the_run_and_an_update_starts_it(sce
     again = scene.play(status="unfinished")
     assert not again.report["changes"] and loop_findings(again) == [(scene.first, "training_failed")]
     assert "export failed" in scene.play(f"stabilize -l {scene.first}", "failed").text
+    setup = scene.play("setup", "unfinished")
+    assert "5 of 5 nodes are protected" in setup.text and not setup.report["run"].get("open_tasks")
     scene.operator.push()
     scene.play("update", "done")
     assert scene.running() == [scene.first]

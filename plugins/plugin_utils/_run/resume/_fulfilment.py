@@ -53,10 +53,14 @@ def progress(state: RunState) -> Progress:
             remaining[name] = obstacle or Remaining(reason="skipped", detail="RingRift is not installed on it")
         elif obstacle or (requested and not state.is_check_mode):
             remaining[name] = obstacle or Remaining(reason="failed", detail="")
-    for name, why in check.trainings.items():
-        if not state.is_check_mode or why["reason"] == "skipped":
-            remaining.setdefault(name, why)
-    result: Progress = {"goals": requested, "nodes": names, "remaining": remaining}
+    trainings = {
+        name: why
+        for name, why in check.trainings.items()
+        if name not in remaining and (not state.is_check_mode or why["reason"] == "skipped")
+    }
+    result: Progress = {"goals": requested, "nodes": names, "remaining": remaining | trainings}
+    if trainings:
+        result["trainings"] = list(trainings)
     if kept:
         result["kept"] = kept
     commits = set(state.plan.get("commits", {}).values())
