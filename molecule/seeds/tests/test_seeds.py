@@ -164,10 +164,12 @@ def test_file_with_overlay_addresses_alone_is_refused_and_the_error_names_what_i
     report = _report(str(tmp_path / "reports"))
     missing = "a public address is missing; set p2p_public_host (and p2p_public_port) for at least 2 of "
     assert not report["reached"]
-    assert report["problems"][0].startswith(
-        "no seeds were written: 0 of the required 2 seeds remain for 1 node without Tailscale: " + missing
-    )
-    assert sorted(report["problems"][0].partition(missing)[2].split(", ")) == OVERLAY
+    reason = f"0 of the required 2 seeds remain for 1 node without Tailscale: {missing}{', '.join(OVERLAY)}"
+    # By this file, the node's seeds are no members, so the run would have replaced them.
+    assert report["problems"][:2] == [
+        f"{OUTSIDE} is skipped: it would get too few seeds (SEEDS_REFUSED): {reason}",
+        f"no seeds were written: {reason}",
+    ]
     refused = [item for item in report["before"]["findings"] if item["code"] == "SEEDS_REFUSED"]
     assert [item["evidence"][0].partition(":")[0] for item in refused] == ["nodes without Tailscale"]
     assert missing in run.stdout
