@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Seeds: three voters of three providers, a machine whose public address is no longer its own, and a rented container outside the overlay. Then the
-# firewall closes the public port to strangers, and a run repairs a worker's `.env.local`.
+# firewall closes the public port to strangers. The first run also repairs a worker's `.env.local`.
 provisioner:
   env:
     LAB_FIELD_VERSION: earlier

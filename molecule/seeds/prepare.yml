@@ -30,3 +30,13 @@
       ansible.builtin.command:
         argv: "{{ lab + ['status', '--wait', '4'] }}"
       changed_when: false
+
+- name: Give a worker the coordinator's settings
+  hosts: hetzner-cpu3
+  gather_facts: false
+  tasks:
+    - name: Write its .env.local
+      ansible.builtin.copy:
+        dest: /root/ringrift/ai-service/.env.local
+        content: "RINGRIFT_IS_COORDINATOR=true\nRINGRIFT_LOG_LEVEL=INFO\n"
+        mode: "0644"
