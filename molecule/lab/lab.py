@@ -168,7 +168,7 @@ def _locked_start(node, now):
 
 def _hang(node):
     """Block the event loop of the node's orchestrator for good, once it listens."""
-    pid = _await_output(node, "sh", "-c", f"ss -Hltnp sport {topology.PORT} | grep -oP 'pid=\\K[0-9]+'")
+    pid = _await_output(node, "sh", "-c", f"ss -Hltnp sport {topology.PORT} | grep -oPm1 'pid=\\K[0-9]+'")
     containers.execute(node.name, "kill", "-USR1", str(pid))
 
 
