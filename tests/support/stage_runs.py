@@ -184,6 +184,7 @@ SETTINGS = {
     "p2p_paused": False,
     "p2p_stable_for": 10.0,
     "p2p_timeout": 600.0,
+    "p2p_trainings": None,
     "p2p_window": 180.0,
 }
 

@@ -16,7 +16,7 @@ from .repository import Repository
 
 # These pathspecs select the checksum files, and all other files, from any folder of a checkout.
 ONLY, WITHOUT = f":/*{CHECKSUM_SUFFIX}", f":/!*{CHECKSUM_SUFFIX}"
-STASH = f"git stash push -- '{WITHOUT}'"
+STASH = f"git stash -- '{WITHOUT}'"
 
 
 @contextlib.contextmanager

@@ -393,7 +393,7 @@ def test_a_move_without_the_stop_is_found(play, monkeypatch):
     monkeypatch.setattr(_trainer.Trainer, "stop", lambda _self, _stop: True)
     monkeypatch.setattr(_trainings._Planner, "_remains", lambda *_arguments: None)
     with pytest.raises(Violation, match="one machine"):
-        play.declare_training(SECOND)
+        play.declare_training(SECOND, busy="restart")
 
 
 @pytest.mark.slow
