@@ -285,6 +285,12 @@ class Cluster:
         os.close(self._real_root)
         shutil.rmtree(self.folder)
 
+    def run_program(self, argv, *_, input_text=None, **__):
+        """Run a program of the current machine. The controller has none, and so no Tailscale to ask."""
+        if self.current is None:
+            raise FileNotFoundError(argv[0])
+        return self.current.run(argv, input_text)
+
     def simulating(self):
         return replaced(self._replacements)
 
@@ -510,7 +516,7 @@ class Cluster:
             return lambda path: None if path == "/etc/ringrift/keeper" else read(path)
 
         return [
-            (command, "run", lambda argv, *_, input_text=None, **__: self.current.run(argv, input_text)),
+            (command, "run", self.run_program),
             (subprocess, "Popen", _refuse),
             (cordon, "start", lambda: Cordon(self.current)),
             (os, "fork", self._fork),
