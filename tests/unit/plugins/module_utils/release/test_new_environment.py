@@ -146,7 +146,10 @@ def test_uv_brings_a_python_if_none_fits(machine, monkeypatch):
     skipped = ("site-packages", "test", "__pycache__", "idlelib")
     with tarfile.open(archive, "w", dereference=True) as stream:
         stream.add(os.path.realpath(sys.executable), f"python/bin/{name}")
-        keep = lambda entry: None if os.path.basename(entry.name) in skipped or entry.name.endswith(".a") else entry  # noqa: E731
+
+        def keep(entry):
+            return None if os.path.basename(entry.name) in skipped or entry.name.endswith(".a") else entry
+
         stream.add(os.path.dirname(os.__file__), f"python/lib/{name}", filter=keep)
     download = {"name": "cpython", "arch": {"family": platform.machine(), "variant": None}, "os": "linux"}
     download.update(libc="gnu", major=major, minor=minor, patch=patch, prerelease="", variant=None)

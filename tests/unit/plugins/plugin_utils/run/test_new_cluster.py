@@ -89,7 +89,9 @@ def test_a_new_entry_gets_what_ringrift_needs_to_train_there_and_to_fetch_the_mo
 
 
 def test_the_first_start_switches_work_on_without_a_soak(rented):
-    given = lambda *_node: ({"orchestrator_autostart": True}, [])  # noqa: E731
+    def given(*_node):
+        return ({"orchestrator_autostart": True}, [])
+
     plan = set_up(install(rented, *NODES), controller=WITH_TOKEN, installed={}, given=given)
     assert sorted(plan["configure"]) == sorted(NODES)
     for work in plan["nodes"].values():
