@@ -31,8 +31,8 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
     """Return what a run has left of its task. `commit` is the one that an update brings or a rollback takes away."""
     request = _request.remainder(run)
     nodes = []
-    # The findings show what is left of a declared training, but not that an uninstall waits for it.
-    shown = () if request.traits.uninstalls else run["progress"].get("trainings", ())
+    # The findings show what is left of a declared training.
+    shown = run["progress"].get("trainings", ())
     for name, obstacle in run["progress"]["remaining"].items():
         # A protection would skip the node again. Its finding UNPROTECTED has the step that helps.
         is_futile = request.traits.protects and obstacle["reason"] == "skipped"

@@ -59,7 +59,8 @@ def progress(state: RunState) -> Progress:
         if name not in remaining and (not state.is_check_mode or why["reason"] == "skipped")
     }
     result: Progress = {"goals": requested, "nodes": names, "remaining": remaining | trainings}
-    if trainings:
+    # A node that still has a training is not without the collection.
+    if trainings and "uninstall" not in requested:
         result["trainings"] = list(trainings)
     if kept:
         result["kept"] = kept
