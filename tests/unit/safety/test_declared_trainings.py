@@ -293,6 +293,7 @@ def test_only_an_empty_setting_stops_the_last_training(started):
 
 def test_a_removal_stops_and_saves_it(started):
     run = started.play("uninstall", "unfinished")
+    assert "4 of 5 nodes are without the collection" in run.text
     started.iterate()
     assert started.operator.follow(run).report["result"]["status"] == "done"
     assert started.saved() == {"lane": 3} and not list(
