@@ -6,58 +6,20 @@
 import typing as t
 
 from ....module_utils._node.model_copy import MIN_FREE_BYTES
-from ....module_utils._observation.schema import DeclaredTraining, Observation, TrainingService, WorkFolder
-from ....module_utils._training.records import Entry
 from ..._base import _providers, _text
 from ..._base._declarations import Declaration
 from ..._base._name_matching import NameMatcher
-from ..._base._settings import Settings
 from ..._desired._types import NodeSettings
 from ..._facts import _services
 from ..._findings import _catalogue, _findings
 from ..._findings._advice import ObstacleName
 from ..._findings._findings import Finding
-from ..._records._training_types import StartingPoint, TrainingPlan
+from ..._records._training_types import TrainingPlan
 from ..._records._types import RemainingReason
-from . import _training_entry
+from . import _training_entry, _training_text
 from ._desired_cluster import DesiredCluster
 from ._survey import Survey
-
-
-class Holder(t.NamedTuple):
-    """A node that has a training."""
-
-    node: str
-    service: TrainingService
-    declared: DeclaredTraining
-    work: WorkFolder
-
-    @property
-    def entry(self) -> Entry:
-        """Return the entry that the node has."""
-        return self.declared["entry"]
-
-    @property
-    def is_running(self) -> bool:
-        """Return whether its runner or its loop runs."""
-        return _services.is_running(self.service)
-
-
-def holders(observations: t.Mapping[str, Observation]) -> dict[str, Holder]:
-    """Return the nodes that have a training."""
-    services = ((node, _services.declared(observation)) for node, observation in observations.items())
-    return {
-        node: Holder(node, service, service["declared"], service["work"])
-        for node, service in services
-        if service and service["declared"] and service["work"]
-    }
-
-
-def needs_all_nodes(settings: Settings, observations: t.Mapping[str, Observation], scope: t.Container[str]) -> bool:
-    """Return whether a training may start within the limit, so that the run has to look for it outside."""
-    present = {(holder.entry["name"], node) for node, holder in holders(observations).items()}
-    entries = (settings["p2p_trainings"] or {}).items()
-    return any(entry["node"] in scope and (name, entry["node"]) not in present for name, entry in entries)
+from ._training_holders import Holder, holders
 
 
 def plan(survey: Survey, desired: DesiredCluster) -> tuple[TrainingPlan | None, list[Finding]]:
@@ -197,7 +159,7 @@ class _Planner:
         is_down = not (holder.is_running or failure or is_finished)
         if entry == holder.entry and (is_finished or holder.service["is_enabled"]) and not is_down:
             return
-        text = _describe_change(holder.entry, entry, holder.is_running)
+        text = _training_text.change(holder.entry, entry, holder.is_running)
         if holder.is_running and is_changed:
             self._report(node, name, f"is to {text}", "training_differs")
         elif holder.is_running and not holder.service["is_enabled"]:
@@ -252,7 +214,7 @@ class _Planner:
             return
         if current and found:
             self._stop(current, f"it continues on {node}", True, successor=node)
-        self._line(name, self._describe_start(name, node, point, current))
+        self._line(name, _training_text.start(name, node, current.node if current else None, survey.inputs))
         gives_up = current is not None and survey.settings["p2p_busy"] == "restart"
         self.plan["effects"].append(f"run {name} on {node}{' at once' * gives_up}")
         after = [
@@ -327,24 +289,6 @@ class _Planner:
 
     # --- the output ---
 
-    def _describe_start(self, name: str, node: str, point: StartingPoint, current: Holder | None) -> str:
-        if current and current.node != node:
-            return f"continue on {node} with all iterations that {current.node} has finished"
-        if not point["iteration"]:
-            return f"start on {node} from {point['path']}, after a trial"
-        age = _text.format_duration(max(0.0, self.survey.inputs.now - point["finished_at"]))
-        text, owner = (
-            f"continue on {node} after iteration {point['iteration']} ({age} old)",
-            self.saved.owners.get(name),
-        )
-        if not (owner and owner["placement"]):
-            return text
-        activity = self.survey.inputs.activity
-        loops = activity["loops"].get(owner["node"], ()) if activity else ()
-        last = max((loop["finished"] for loop in loops if loop["path"] == point["folder"]), default=0)
-        known = f", which had finished iteration {last}" if last > point["iteration"] else ""
-        return f"{text}; lost is any later work of the former {owner['node']}{known}"
-
     def _line(self, name: str, text: str) -> None:
         self.plan["lines"].append(_text.printable(f"train    {name}: {text}", lines=False))
 
@@ -360,14 +304,3 @@ class _Planner:
                 "TRAINING_LOOP.stopped" if is_down else "TRAINING_LOOP.differs", node, [f"{name} {text}"]
             )
             self.findings.append(_findings.with_obstacle(finding, obstacle))
-
-
-def _describe_change(old: Entry, new: Entry, is_running: bool) -> str:
-    version, former = new["version"], old["version"]
-    parts = [f"the commit {version['commit'][:7]}"] * (version["commit"] != former["commit"])
-    parts += ["its new options"] * (version["options"] != former["options"])
-    if not is_running:
-        return f"start again{' with ' * bool(parts)}{' and '.join(parts)}"
-    if version != former:
-        return f"try {' and '.join(parts) or 'its commit again'} after the current iteration"
-    return f"run until iteration {new['iterations']}"
