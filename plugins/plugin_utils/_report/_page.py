@@ -137,7 +137,7 @@ def _rendered(name: str, report: Report) -> str:
         is_partial=_verdict.of_report(report) == "partial",
         disconnected=_snapshot.disconnected,
         leader_is_unknown=_snapshot.leader_is_unknown,
-        node_status=_snapshot.node_status,
+        connection=_snapshot.connection,
         quorum_status=_snapshot.quorum_status,
         next_step=_next_step.next_step(report),
         pictures=snapshots,

@@ -335,7 +335,7 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
         "skipped": list(dict.fromkeys(str(finding["node"]) for finding in findings if finding.get("skipped"))),
         "first": _findings.first_command(findings),
         "nodes": nodes,
-        "out": [name for name in nodes if name in states and _snapshot.node_status(states[name]) == "failed"],
+        "out": [name for name in nodes if name in states and _snapshot.connection(states[name]) == "disconnected"],
         "evidence": list(evidence.items()),
         "first_lines": list(dict.fromkeys(line for finding in findings for line in finding["evidence"][:1])),
         "new": len({finding["node"] for finding in findings if finding["new"]}),

@@ -8,6 +8,9 @@ import typing as t
 from .._facts._status import HealthStatus
 from .._records._types import ClusterSnapshot, NodeSummary
 
+Connection = t.Literal["connected", "disconnected", "unknown", "only trains"]
+_CONNECTIONS: dict[HealthStatus, Connection] = {"ok": "connected", "failed": "disconnected", "unknown": "unknown"}
+
 
 def quorum_status(snapshot: ClusterSnapshot) -> HealthStatus:
     """Return the status of quorum. Reports of earlier releases have none."""
@@ -17,6 +20,11 @@ def quorum_status(snapshot: ClusterSnapshot) -> HealthStatus:
 def node_status(node: NodeSummary) -> HealthStatus:
     """Return the status of a node. Reports of earlier releases have none."""
     return node.get("status") or ("ok" if node["connected"] else "failed")
+
+
+def connection(node: NodeSummary) -> Connection:
+    """Return what a page calls a node's connection. A machine that only trains is not meant to have one."""
+    return "only trains" if "ONLY_TRAINS" in node["findings"] else _CONNECTIONS[node_status(node)]
 
 
 def disconnected(snapshot: ClusterSnapshot) -> int:

@@ -143,6 +143,15 @@ def test_the_markdown_page_shows_the_result():
     assert "Changes on controller: hosts file, lambda-node-1.role" in page
 
 
+@pytest.mark.parametrize(("cause", "word"), [("ONLY_TRAINS", "only trains"), ("CLOCK_SKEW", "**disconnected**")])
+def test_a_machine_that_only_trains_is_not_called_disconnected(cause, word):
+    report = _report.build(cases.sick(), None, {}, cases.RUN)
+    for snapshot in (report["before"], report["after"]):
+        snapshot["nodes"]["runpod-node-3"]["findings"] = [cause]
+    assert f"| runpod-node-3 | {word} | {cause} |" in _page.as_markdown(report)
+    assert ('class="node out" title="runpod-node-3"' in _page.as_html(report)) == (cause != "ONLY_TRAINS")
+
+
 def test_the_page_links_to_the_evidence():
     kept = {
         "vast-node-4": {"file": "evidence/vast-node-4.tar.gz", "bytes": 7, "missing": ["health.json: timed out"]},
