@@ -287,7 +287,8 @@ CAUSES: dict[Cause, Entry] = {
     "WORK_STUCK.no_data": Entry(
         "medium",
         "A board can't train, because it has no training data",
-        "Wait if the board is new. Otherwise, find out why the leader exports no data for it.",
+        "Wait if the board is new. Otherwise, find out why the leader exports no data for it. If no board trains, "
+        "check that RingRift has the correction in docs/setup.md#4-switch-work-on.",
         first=_HISTORY,
     ),
     "WORK_STUCK.full": Entry("medium", "The leader's queue is full, so it rejects new work", _DRAIN, first=DIAGNOSE),

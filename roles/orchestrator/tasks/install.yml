@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One call does all of this, because it holds a lock on the node from the first step to the last.
+# A lock on the node keeps other runs out, and an interrupted installation continues where it has stopped.
 - name: Clone RingRift, build its virtual environment, and test that with an optimizer
   ringrift.p2p.node_step:
     step: install
