@@ -1032,3 +1032,156 @@ releases:
     - 3.0.0-training-loop.yml
     - 3.0.0-work.yml
     release_date: '2027-01-08'
+  4.0.0:
+    changes:
+      breaking_changes:
+      - A cluster with ``PORT_PUBLIC`` is ``degraded``. Run ``setup.yml``, or mute
+        the finding.
+      - A node with deployed code keeps running, and is skipped as ``DEPLOYED_CODE``.
+        To give it a git checkout, run ``uninstall.yml -l <node>`` and then ``stabilize.yml
+        -l <node>``. Its data, models and logs stay.
+      - A run skips a node of today's RingRift on which it would switch ``orchestrator_firewall``
+        on, because that closes no port there. Remove the setting.
+      - Runs no longer deploy code from the controller, because RingRift's leader
+        gives such nodes no work. Delete ``orchestrator_source``, ``orchestrator_local_path``,
+        ``orchestrator_local_changes``, ``orchestrator_shared_paths``, ``orchestrator_verify_tag``,
+        ``orchestrator_repository_key_file`` and ``orchestrator_cache_dir``. Only
+        ``orchestrator_source=present`` is still accepted.
+      - To keep SWIM or Raft, set ``RINGRIFT_SWIM_ENABLED`` or ``RINGRIFT_RAFT_ENABLED``
+        to ``true`` in ``orchestrator_environment``.
+      - With ``orchestrator_consensus`` set to ``raft`` or ``hybrid``, no run switches
+        Raft off. Unset it to have ``RAFT_ELECTS`` repaired.
+      - node_info - the option ``ignore_seed_edits`` and the facts ``dirty`` and ``changes``
+        are removed. Read ``edited_files`` and ``stale_files``.
+      bugfixes:
+      - A check reports a GPU that gets no work because its evaluator keeps an old
+        commit, and a model that earlier RingRift has overwritten between checks.
+      - A cluster that has never started is no longer reported to have lost its quorum.
+      - A container without ``/dev/net/tun`` is reported as such, and one that has
+        it is no longer sent to userspace mode.
+      - A few lost packets during a check no longer make it report ``NO_WORK.leader_unreachable``.
+      - A new cluster with ``orchestrator_repository`` is no longer refused on machines
+        that have a Tailscale address, but not Tailscale's program.
+      - A provider's address in 100.64.0.0/10 no longer counts as Tailscale.
+      - A rollback or a removal is no longer refused because of Raft on machines that
+        a run has installed, or if Raft would have no quorum.
+      - A rollback that the leader can't follow is refused before any change, and
+        none changes the code under a service that is between two starts.
+      - A unit of the training loop that fails to start no longer counts as running.
+      - An empty or truncated network no longer counts as a copy, and a copy that
+        is damaged on the controller is fetched again.
+      - An environment is tested with a step of an optimizer. A GPU whose memory is
+        full no longer counts against PyTorch, and is reported as untested.
+      - An installation chooses the build of PyTorch from the driver and the architecture
+        before it downloads anything, or names the driver that is needed.
+      - An installation no longer accepts a release candidate of Python, or one for
+        which the requirements have no wheels.
+      - An unfinished copy of a loop continues at the next check, and a slow node
+        no longer takes the time of the others.
+      - An update checks the packages of a Mac on which the commit was made.
+      - If an unmanaged node, such as a Mac, responds but exchanges no heartbeats,
+        a check reports ``TOKEN_MISMATCH`` as the probable cause.
+      - Runs no longer change ``core.abbrev`` under a running training loop, whose
+        next restart would lose its iteration.
+      - The checksum files of networks block no update, and stay as they are beside
+        their network.
+      - The files in ``/etc/ringrift`` keep their readers when a run takes that folder
+        over.
+      - The refusal of a new cluster shows the commands that it refers to, and a finding
+        about an empty machine names the folder that was searched.
+      - With earlier RingRift, a machine is no longer installed without the token
+        that its cluster uses.
+      - With today's RingRift, a check reports ``SEEDS_UNREACHABLE`` for a disconnected
+        node whose seeds are all public addresses or former machines. It only reported
+        ``NOT_CONNECTED``, so a run with ``--tags seeds`` skipped the node.
+      major_changes:
+      - trainer - the new role runs the training loops that ``p2p_trainings`` declares,
+        with systemd or in a container without Tailscale. A training takes updates
+        between its iterations, and continues from its saved set on another machine.
+        See ``docs/trainings.md``.
+      minor_changes:
+      - A check watches the disk of a loop's work folder, and does not count a loop
+        without GPU memory as a working GPU.
+      - A container's on-start script starts ``tailscaled`` with its saved login,
+        unless something else does.
+      - A finding about a failure of SSH quotes the health warnings of the controller's
+        Tailscale.
+      - A machine without a released Python 3.11 to 3.13 gets one from uv, and no
+        machine needs the package ``python3-venv``.
+      - A new cluster's nodes start right after the Mac, without a check in between.
+      - A node's first start has no soak, so one set-up with ``orchestrator_autostart``
+        builds a cluster and switches work on without that wait.
+      - A removed setting is also refused if only a node outside the limit has it.
+      - A training loop is saved as a complete set in ``<series>/continue``, with
+        the data of its training window, its command line and its commit. Existing
+        series become complete at the next scheduled check. New networks are named
+        after the time of their arrival.
+      - After the set-up, a Mac that starts after a failover waits instead of becoming
+        a second leader, and a check on it reports ``MAC_WAITING``.
+      - An idle run on a large cluster, and a scheduled check that saves a training
+        loop, take less CPU time on the controller.
+      - An installation builds its environment with a pinned uv instead of pip, from
+        the index that the machine's pip is set up with. The environment has no pip,
+        and ``ai-service/venv`` is a link to it.
+      - An installation clones without the contents of old commits, and shows each
+        machine's stage. The plan's estimate includes it.
+      - An update builds another environment if its commit changes the requirements
+        of a node that a run has installed. Code and packages change together, also
+        in a rollback. The ``venv`` that 3.0.0 has built is kept in ``.managed-venvs/original``,
+        and returns in an undo.
+      - Checks find work folders on the disk and in a unit's settings, and ``uninstall.yml``
+        saves them.
+      - Each iteration that a loop gives up is reported with its stage and error.
+        A failed export or training alerts, and so do two in a row.
+      - Each provider's role lists its steps, and the installation has a play of its
+        own.
+      - If SSH fails, a check asks the controller's Tailscale. It reports an expired
+        key on either side, and a machine that has joined with a new address.
+      - Runs start faster, because Python caches the bytecode of the controller's
+        code in ``__pycache__``.
+      - The manual leads from rented machines to a saved training. The upgrade steps
+        for releases before 3.0.0 are in this changelog.
+      - With a lost leader, ``recover.yml`` accepts ``p2p_leader``.
+      - '``NOT SAVED`` stays while a node is unreachable, and the result names the
+        last saved set of a dead or retired machine.'
+      - '``TRAINING_LOOP.ended`` now alerts, also for a loop that loses its folder
+        or starts again from its first iteration.'
+      - '``next`` offers ``setup.yml`` for the protection, and only after all severe
+        findings and risks.'
+      - '``schedule.yml`` works without a chat, and ``next`` offers it while a training
+        loop runs.'
+      release_summary: The collection runs the trainings that you declare, saves what
+        each needs to continue, and continues it on the next machine. The set-up closes
+        RingRift's public ports, and an update brings its packages. Runs no longer
+        deploy code from the controller. Before you upgrade, read ``docs/reference/upgrading.md``.
+      removed_features:
+      - The private module ``orchestrator_release``, which deployed the code.
+      security_fixes:
+      - A later cluster no longer gets the token of a set-up that was interrupted.
+      - A password in a log line is also masked if a sentence follows it.
+      - No rollback or removal writes an earlier cluster token.
+      - The set-up keeps the orchestrator from starting SWIM, whose port has no password.
+        With a planned leader, it also switches Raft off on every node. A check reports
+        each port of RingRift that stays open outside Tailscale as ``PORT_PUBLIC``.
+        After the upgrade, run ``setup.yml`` again.
+    fragments:
+    - 4.0.0-deployment.yml
+    - 4.0.0-environments.yml
+    - 4.0.0-manual.yml
+    - 4.0.0-ports.yml
+    - 4.0.0-saving.yml
+    - 4.0.0-scenarios.yml
+    - 4.0.0-speed.yml
+    - 4.0.0-tailscale.yml
+    - 4.0.0-trainings.yml
+    - 4.0.0-undo.yml
+    modules:
+    - description: 'Private: install, start or stop a declared training'
+      name: training
+      namespace: ''
+    objects:
+      role:
+      - description: Start, change, move and stop the declared trainings
+        name: trainer
+        namespace: null
+    release_date: '2027-01-09'
