@@ -227,7 +227,7 @@ def test_the_built_collection_works_alone(tmp_path):
     assert "hetzner-cpu2" in unprotected and unprotected.isdisjoint({"lambda-gh200-2", "vast-30274241"})
     found = [item for item in findings if item["code"] != "UNPROTECTED"]
     # Findings that wait for a node's next start, or that need no action, are informational. The verdict omits them.
-    notes = ("SEEDS_NOT_LASTING", "LEADER_WITHOUT_STANDBY")
+    notes = ("SEEDS_NOT_LASTING", "LEADER_WITHOUT_STANDBY", "REMOTE_HEALER")
     uncounted = [item for item in found if "at its next start" in item["remedy"] or item["code"] in notes]
     assert [item for item in uncounted if item["severity"] != "info"] == []
     counted = [item for item in found if item not in uncounted]
