@@ -14,6 +14,9 @@ from typing import NamedTuple
 
 import inventory
 
+# The output must not depend on the terminal. In one with colours, molecule forces them on everything that it starts.
+PLAIN_OUTPUT = {"COLUMNS": "", "ANSIBLE_FORCE_COLOR": "false"}
+
 
 class Run(NamedTuple):
     """How a command of an operator ended."""
@@ -48,7 +51,7 @@ def run(command):
         command,
         shell=True,
         cwd=inventory.ROOT,
-        env={**os.environ, "COLUMNS": "", "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")},
+        env={**os.environ, **PLAIN_OUTPUT, "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
