@@ -14,6 +14,7 @@ import json
 import os
 import pathlib
 import plistlib
+import shutil
 import socket
 import subprocess
 import sys
@@ -66,6 +67,12 @@ def main():
 if __name__ == "__main__":
     main()
 """
+# `ps -A` only lists the processes with this Mac's home. Otherwise, another test's processes would count as its own.
+OWN_PS = """#!/bin/sh
+[ "$1" = -A ] || exec {ps} "$@"
+shift
+exec {ps} -p "$$$(grep -lsxzF 'HOME={home}' /proc/[0-9]*/environ | cut -d/ -f3 | sed 's/^/,/' | tr -d '\\n')" "$@"
+"""
 
 
 def wait_until(condition, seconds=40):
@@ -97,6 +104,8 @@ class DummyMac:
         self.write(folder / "stand-in/launchctl", STAND_IN.read_text())
         self._program = "/bin/launchctl" if IS_REAL else f"{sys.executable} -S {folder}/stand-in/launchctl"
         self.before_each_call("")
+        if os.path.exists("/proc/self/environ"):
+            self.write(folder / "bin/ps", OWN_PS.format(home=self.home, ps=shutil.which("ps")))
 
         self.write(self.home / ".gitconfig", "[user]\nname = Ada\nemail = ada@example.com\n")
         self.write(self.origin / "ai-service/scripts/p2p_orchestrator.py", ORCHESTRATOR)
