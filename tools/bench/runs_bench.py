@@ -38,7 +38,7 @@ def main() -> None:
     try:
         command = [*LAB, "break", "--only", LEADER, *VOTERS, *WORKERS]
         subprocess.run(command, env=environment, check=True, stdout=subprocess.DEVNULL)
-        subprocess.run([*LAB, "status", f"--wait={1 + len(VOTERS)}"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([*LAB, "status", f"--wait={len(VOTERS)}"], check=True, stdout=subprocess.DEVNULL)
         # Otherwise, the worker that fails to join would count as starting, and get no repair.
         run("repair of two workers", "stabilize", "--extra-vars=p2p_join_grace=0")
         run("nothing to do", "stabilize")
