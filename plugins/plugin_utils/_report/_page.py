@@ -129,6 +129,8 @@ def _rendered(name: str, report: Report) -> str:
     causes, symptoms = _causes.causes_and_symptoms(after)
     snapshots = {"Before": before, "After": after} if report["verified"] else {"Now": after}
     rows = _node_table.rows_by_node(after, _verdict.coverage_of(report))
+    nodes = _nodes(report, rows)
+    trainers = {node for node, state in after["nodes"].items() if _snapshot.connection(state) == "only trains"}
     return _template(name).render(
         report=report,
         run=report["run"],
@@ -150,7 +152,8 @@ def _rendered(name: str, report: Report) -> str:
         symptoms=_groups(symptoms),
         ended=_groups(_report.group_findings(resolved, before["nodes"])),
         changes=_change_text.lines(report),
-        nodes=_nodes(report, rows),
+        nodes=nodes,
+        mapped=[node for node in nodes if node["name"] not in trainers],
         header=_node_table.HEADER,
         week=_week.of(report["history"].get("checks", ()), rows),
         keeping=[node for node, state in after["nodes"].items() if state.get("keeps_jobs")],

@@ -149,7 +149,11 @@ def test_a_machine_that_only_trains_is_not_called_disconnected(cause, word):
     for snapshot in (report["before"], report["after"]):
         snapshot["nodes"]["runpod-node-3"]["findings"] = [cause]
     assert f"| runpod-node-3 | {word} | {cause} |" in _page.as_markdown(report)
-    assert ('class="node out" title="runpod-node-3"' in _page.as_html(report)) == (cause != "ONLY_TRAINS")
+    page, is_member = _page.as_html(report), cause != "ONLY_TRAINS"
+    assert re.findall(r'class="(node[^"]*)" title="runpod-node-3"', page) == ["node out"] * is_member
+    others = len(report["after"]["nodes"]) - 1
+    assert re.findall(r"other \(\d+ of (\d+)\)", page) == [str(others + is_member)]
+    assert '<th scope="row">runpod-node-3</th>' in page
 
 
 def test_the_page_links_to_the_evidence():
