@@ -21,7 +21,7 @@ MAX_MEMORY_GROWTH = 48 * 1024 * 1024
 RETRY_DELAYS = (5, 10, 15)
 _INTERPRETER = re.compile(r"/[A-Za-z0-9_./+-]+\Z")
 _MAX_MESSAGE_LENGTH = 500
-_ALLOWED_KEYS = ("observation", "failed", "msg")
+_ALLOWED_KEYS = ("observation", "failed", "msg", "needs_code")
 
 
 class ActionModule(ActionBase):

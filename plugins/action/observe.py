@@ -15,7 +15,7 @@ from ..plugin_utils._base import _failure_causes, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._network_archive import Archive
 from ..plugin_utils._base._task_results import UpdatePreview
-from ..plugin_utils._desired import _direct_call, _node_code, _paths, _role_options
+from ..plugin_utils._desired import _direct_call, _paths, _role_options
 from ..plugin_utils._desired._types import CheckoutArguments
 from ..plugin_utils._facts._validation import checked
 from ..plugin_utils._run._state import RunState
@@ -27,8 +27,7 @@ from ..plugin_utils._run.request import _task_context
 from . import node_info
 
 ENTRY_POINT = "_observation.probe_runner"
-# Ansible loads this plugin once, before it forks a process for each node. These then share the packed code.
-_node_code.packed(ENTRY_POINT)
+_direct_call.preload(ENTRY_POINT)
 OPTIONS = {name: {"type": "bool", "default": False} for name in ("first", "quick")}
 # If the system's Python is missing or too old, the image of a GPU provider may have one of these.
 OTHER_PYTHONS = ("/opt/conda/bin/python", "/usr/local/bin/python3", "/venv/main/bin/python")
@@ -140,16 +139,20 @@ class ActionModule(node_info.ActionModule):
         # The keeper gets the interpreter of the check, which must not change because a newer Python was discovered.
         variables = task_vars or {}
         shebang = _direct_call.shebang_for(variables, system_python_works=True)
-        with _direct_call.prepared(self, ENTRY_POINT, arguments, shebang) as call:
-            response = super()._query(call, variables)
-            if not _failure_causes.blames_python(response.get("launch_error")):
-                return response
-            for python in () if _direct_call.has_configured_python(variables) else OTHER_PYTHONS:
-                retry = super()._query(call, {**variables, "ansible_python3_interpreter": python})
-                if "launch_error" not in retry:
-                    self.other_python = python
-                    return retry
+        query = super()._query
+
+        def call(chosen: Variables) -> ActionResult:
+            return _direct_call.call(self, ENTRY_POINT, arguments, shebang, lambda sent: query(sent, chosen))
+
+        response = call(variables)
+        if not _failure_causes.blames_python(response.get("launch_error")):
             return response
+        for python in () if _direct_call.has_configured_python(variables) else OTHER_PYTHONS:
+            retry = call({**variables, "ansible_python3_interpreter": python})
+            if "launch_error" not in retry:
+                self.other_python = python
+                return retry
+        return response
 
     def _requested_python(self, task_vars: Variables) -> str | None:
         """Return `orchestrator_python`, unless its template needs the observation."""

@@ -89,7 +89,8 @@ class Connection(ConnectionBase):
         if looked:
             return int(bool({"run_pause", f"run_pause {host}"}.intersection(said))), b"", b""
         if b'"_node.model_copy"' in (in_data or b""):
-            done = subprocess.run([sys.executable], input=in_data, capture_output=True)
+            program = in_data.replace(b"/run/ringrift-p2p-code", os.path.join(folder, "code").encode())
+            done = subprocess.run([sys.executable], input=program, capture_output=True)
             return done.returncode, done.stdout, done.stderr
         if name != "node_info":
             answer = next((answer for answer in (f"{name} {host}", name) if answer in said), None)

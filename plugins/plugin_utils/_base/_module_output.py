@@ -11,7 +11,7 @@ import typing as t
 
 from . import _failure_causes, _text
 
-_COMMON_KEYS = ("changed", "failed", "skipped", "msg", "diff", "launch_error")
+_COMMON_KEYS = ("changed", "failed", "skipped", "msg", "diff", "launch_error", "needs_code")
 
 
 def parse_output(output: str) -> t.Any:

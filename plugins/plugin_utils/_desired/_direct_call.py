@@ -6,9 +6,12 @@
 Packing and loading that library takes up to a second, and needs free disk space. The steps that a run repeats
 therefore have an entry point in `module_utils`, with a function `run(parameters, check_mode)` that the module uses too.
 Nothing masks `no_log` values on the node, so a call with such a value runs the module.
+
+A node keeps the code, so a call first names only its digest. A node that lacks the code does nothing, and gets the call
+again with the code.
 """
 
-import contextlib
+import hashlib
 import pathlib
 import tempfile
 import typing as t
@@ -29,14 +32,33 @@ MODULE = "ansible.legacy.ringrift_direct"
 PROGRAM = pathlib.Path(bootstrap.__file__).read_bytes()
 
 
-@contextlib.contextmanager
-def prepared(action: ActionBase, entry_point: str, parameters: Arguments, shebang: bytes) -> t.Iterator[Arguments]:
-    """Make MODULE available to an action, and yield the arguments with which it runs the entry point."""
+def preload(entry_point: str) -> None:
+    """Prepare the calls while Ansible loads a plugin. Otherwise, each node's process of each task repeats that."""
+    _node_code.packed(entry_point)
+    _node_code.version()
+
+
+def call(
+    action: ActionBase,
+    entry_point: str,
+    parameters: Arguments,
+    shebang: bytes,
+    execute: t.Callable[[Arguments], ActionResult],
+) -> ActionResult:
+    """Run an entry point on the action's node. `execute` runs MODULE with the arguments that it gets."""
+    code = _node_code.packed(entry_point)
+    arguments = {"entry_point": entry_point, "parameters": dict(parameters)}
     # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
         pathlib.Path(folder, f"{MODULE.rpartition('.')[2]}.py").write_bytes(shebang + PROGRAM)
         action._shared_loader_obj.module_loader.add_directory(folder)
-        yield {"entry_point": entry_point, "code": _node_code.packed(entry_point), "parameters": dict(parameters)}
+        # The controller has no upload to save.
+        if action._connection.transport != "local":
+            arguments["code_file"] = f"{_node_code.version()}-{entry_point}"
+            result = execute({**arguments, "digest": hashlib.sha256(code.encode("ascii")).hexdigest()})
+            if not result.get("needs_code"):
+                return result
+        return execute({**arguments, "code": code})
 
 
 def has_configured_python(host_variables: Variables) -> bool:
@@ -78,8 +100,8 @@ class DirectAction(ModuleAction):
 
     @classmethod
     def preload(cls) -> None:
-        """Prepare the calls while Ansible loads a plugin. Otherwise, each node's process of each task repeats that."""
-        _node_code.packed(cls.ENTRY_POINT)
+        """Prepare the code and the filter of its results."""
+        preload(cls.ENTRY_POINT)
         documented_keys(cls.__module__.rpartition(".")[2])
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
@@ -87,8 +109,13 @@ class DirectAction(ModuleAction):
         # The module reports errors in Ansible's usual words.
         if validated.error_messages or _needs_module(self.OPTIONS, arguments):
             return super().run_module(arguments, task_vars)
-        with prepared(self, self.ENTRY_POINT, validated.validated_parameters, self._shebang(task_vars or {})) as call:
-            result = self._execute_module(module_name=MODULE, module_args=call, task_vars=task_vars)
+        result = call(
+            self,
+            self.ENTRY_POINT,
+            validated.validated_parameters,
+            self._shebang(task_vars or {}),
+            lambda sent: self._execute_module(module_name=MODULE, module_args=sent, task_vars=task_vars),
+        )
         return self.filter_result(result)
 
     def _shebang(self, task_vars: Variables) -> bytes:

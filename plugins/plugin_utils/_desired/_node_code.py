@@ -9,6 +9,7 @@ always produce the same bytes.
 
 import base64
 import functools
+import hashlib
 import io
 import json
 import posixpath
@@ -68,6 +69,12 @@ def packed(entry_point: str) -> str:
     """Return the code of a direct call, in the form that `_observation/bootstrap.py` reads. Raises OSError."""
     sources = {path: content.decode("utf-8") for path, content in needed_by(entry_point).items()}
     return base64.b64encode(zlib.compress(json.dumps(sources).encode("ascii"))).decode("ascii")
+
+
+@functools.cache
+def version() -> str:
+    """Return a name for the current state of all node code. Raises OSError."""
+    return hashlib.sha256(b"".join(content for _path, content in sorted(all_sources().items()))).hexdigest()[:16]
 
 
 def needed_by(entry_point: str) -> dict[str, bytes]:

@@ -23,6 +23,17 @@
       register: __p2p_purged
       when: inventory_hostname in __p2p_purge.nodes
 
+    # No later task calls a node, so the code does not come back.
+    - name: Delete the code that the nodes keep for checks
+      ansible.builtin.file:
+        path: /run/ringrift-p2p-code
+        state: absent
+      become: true
+      changed_when: false  # this run's own check has stored it
+      ignore_unreachable: true
+      ignore_errors: true  # nothing runs that code by itself
+      when: p2p_observed.observation is defined
+
 - name: Create the settings file, or remove the scheduled check
   ringrift.p2p.run_step:
     step: set_up_controller

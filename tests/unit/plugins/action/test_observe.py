@@ -72,6 +72,7 @@ def test_a_node_with_full_disks_can_be_checked(tmp_path: pathlib.Path) -> None:
 )
 def test_a_configured_interpreter_gets_the_shebang_that_ansible_replaces(variables, shebang):
     action, folders = object.__new__(observe.ActionModule), []
+    action._connection = types.SimpleNamespace(transport="ssh")
     action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=folders.append))
     action._execute_module = lambda **_arguments: {"file": next(pathlib.Path(folders[0]).iterdir()).read_bytes()}
     assert action._query({}, variables)["file"].splitlines()[0] == shebang
@@ -93,7 +94,7 @@ def test_the_python_of_the_image_stands_in_for_that_of_the_system(error, variabl
 
     action = object.__new__(observe.ActionModule)
     action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=print))
-    action._execute_module = execute
+    action._connection, action._execute_module = types.SimpleNamespace(transport="ssh"), execute
     assert ("observation" in action._query({}, variables)) == bool(python)
     assert action.other_python == python
 

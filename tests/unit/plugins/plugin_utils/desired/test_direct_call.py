@@ -75,6 +75,7 @@ def is_called_directly(plugin, arguments):
     action, names = object.__new__(plugin.ActionModule), []
     action._task = types.SimpleNamespace(action=f"ringrift.p2p.{plugin.__name__.rpartition('.')[2]}", delegate_to=None)
     action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=str))
+    action._connection = types.SimpleNamespace(transport="ssh")
     action._execute_module = lambda module_name=None, **_others: names.append(module_name) or {}
     action.run_module(arguments, {})
     (name,) = names
