@@ -66,7 +66,7 @@ class ActionModule(_task_context.RunAction):
         setup, observed = state.setup, self._observed(state)
         views = self._views(setup, observed)
         expected, final = state.expected_nodes(), state.is_verifying
-        awaited = _heartbeat_wait.awaited_nodes(setup, observed, views, expected, final)
+        awaited = _heartbeat_wait.awaited_nodes(setup, observed, views, expected, final, state.only_diagnoses)
         settled = self._leaders_known(state, observed, views)
         source = _task_context.hosts_file_path(self, task_vars)
         heartbeat_wait = None

@@ -13,6 +13,8 @@ from ..plugin_utils._base import _failure_causes, _module_output, _text
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._base._resource_limits import LimitExceeded, TimeLimitExceeded, limit_resources
 from ..plugin_utils._facts import _validation
+from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.check import _vanished
 
 # The time in seconds beyond the window, and the memory in bytes, that one node may use.
 TIME_MARGIN = 60.0
@@ -31,12 +33,16 @@ class ActionModule(ActionBase):
     """
 
     MODULE = "ringrift.p2p.node_info"
+    has_vanished = False
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         super().run(tmp, task_vars)
         arguments = self.options_for(task_vars or {})
         limit = _number(arguments.get("time_limit"), _number(arguments.get("window"), 0.0) + TIME_MARGIN)
         result: ActionResult = {"changed": False}
+        self.has_vanished = RunState.load(task_vars or {}).has_vanished(str(arguments.get("node_id")))
+        if self.has_vanished and self._connection.transport == "ssh":
+            self._shorten_connect_timeout()
         try:
             with limit_resources(limit, MAX_MEMORY_GROWTH):
                 response = self._query(arguments, task_vars)
@@ -51,9 +57,16 @@ class ActionModule(ActionBase):
             result["ansible_facts"] = {key: interpreter}
         return result
 
+    def _shorten_connect_timeout(self) -> None:
+        # Ansible's own timeout also applies to sudo, which is slow on a node that has lost Tailscale's DNS.
+        seconds = min(_vanished.CONNECT_SECONDS, self._connection.get_option("timeout"))
+        # ssh uses the first value of an option.
+        options = f"-o ConnectTimeout={seconds} {self._connection.get_option('ssh_args') or ''}"
+        self._connection.set_option("ssh_args", options)
+
     def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         """Return the module's response. Retry if the node is still booting or has too many logins at the moment."""
-        for delay in (0, *RETRY_DELAYS):
+        for delay in (0,) if self.has_vanished else (0, *RETRY_DELAYS):
             time.sleep(delay)
             try:
                 return self._execute_module(  # type: ignore[no-any-return]

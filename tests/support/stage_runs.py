@@ -276,6 +276,8 @@ def judged(
         "others": {},
         "askers": [],
         "in_maintenance": [],
+        "seen_lately": [],
+        "vanished": [],
     }
     return {"p2p_begun": begun, "p2p_judged": partial.judgement(judgement), **changes}
 

@@ -15,7 +15,7 @@ _STATES: dict[TailscaleState | None, tuple[str, str]] = {
 
 
 class ControllerTailscale(t.NamedTuple):
-    """The controller's Tailscale. It is only queried if SSH has failed."""
+    """The controller's Tailscale."""
 
     status: TailscaleStatus | None = None
     checked_at: float = 0.0

@@ -80,6 +80,8 @@ class RunSetup(ProbePlan):
     seen_lately: list[str]
     # The nodes that have been unreachable for longer than that, and since when.
     lost_long: dict[str, str]
+    # The machines that SSH only tries briefly (`_vanished`).
+    vanished: list[str]
     # What earlier checks have seen of the cluster's work.
     activity: Activity
     # For how long a diagnosis may copy models. Only the scheduled check does.
@@ -192,7 +194,7 @@ class VotersPart(t.TypedDict):
     voters: list[str]
     # How many other voters must be alive when a voter stops. None means a quorum.
     voters_needed: int | None
-    # The voters that hold leases.
+    # The voters that are asked for leases and pauses.
     leased: list[str]
     # During a change of voters: the active list, the new voters, and the list in the hosts file. Otherwise empty.
     former_voters: list[str]

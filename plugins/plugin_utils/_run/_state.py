@@ -294,6 +294,12 @@ class RunState:
         """Return the nodes that were connected when the run began. The list is empty until verification starts."""
         return list(self.plan["before"]["state"]["connected_ids"]) if self.is_verifying else []
 
+    def has_vanished(self, name: str) -> bool:
+        """Return whether SSH has failed at the node's first check, or is expected to. False outside of a run."""
+        setup = self._variables.get("p2p_begun") or {}
+        first_check = self.node(name).first_check if name in setup.get("scope", ()) else None
+        return bool(first_check.get("unreachable")) if first_check else name in setup.get("vanished", ())
+
     def expected_nodes(self) -> list[str]:
         """Return the nodes whose heartbeats the run waits for.
 

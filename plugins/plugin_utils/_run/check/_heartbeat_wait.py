@@ -3,9 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whose heartbeats a run waits for after its first check, which nodes it queries, and for how long. Pure."""
 
+import math
 import typing as t
 
-from ....module_utils._cluster.view import LEADER_STABLE_SECONDS, View
+from ....module_utils._cluster.view import LEADER_STABLE_SECONDS, ClusterState, View
 from ..._base._task_results import ObserveResult, observation_of
 from ..._diagnosis import _cluster_state
 from ..._diagnosis.node import _crashes
@@ -13,6 +14,7 @@ from ..._facts import _facts, _failure_detector, _presence, _rare_heartbeats
 from ..._records._run_types import RunSetup
 from .._types import HeartbeatWait
 from ..request import _inputs
+from . import _vanished
 
 # The maximum number of nodes that one node queries at the same time.
 MAX_QUERIED_NODES = 32
@@ -30,6 +32,7 @@ def awaited_nodes(
     views: t.Mapping[str, View | None],
     expected: t.Sequence[str],
     final: bool = False,
+    only_diagnoses: bool = False,
 ) -> list[str]:
     """Return the expected nodes from which no heartbeat has been received yet, but still could be.
 
@@ -41,6 +44,7 @@ def awaited_nodes(
         name for name, node in state["nodes"].items() if len(node["missed_by"]) >= _failure_detector.MIN_WITNESSES
     ]
     decided = {*state["connected_ids"], *missed, *down_nodes(observed), *setup["in_maintenance"]}
+    decided.update(_vanished_nodes(setup, observed, views, state, only_diagnoses))
     if not final:
         # Workers that have just started get time to join, whether or not they have sent a heartbeat.
         joining = _joining_nodes(observed, setup["settings"]["p2p_join_grace"])
@@ -53,6 +57,27 @@ def awaited_nodes(
     responding = _cluster_state.responses_by_node(views)
     # A node can't confirm its own heartbeat.
     return awaited if any(other != name for name in awaited for other in responding) else []
+
+
+def _vanished_nodes(
+    setup: RunSetup,
+    observed: t.Mapping[str, ObserveResult],
+    views: t.Mapping[str, View | None],
+    state: ClusterState,
+    only_diagnoses: bool,
+) -> t.Iterator[str]:
+    """Yield the nodes that have neither SSH nor recent heartbeats, unless the leader or quorum depends on them."""
+    responding = _cluster_state.responses_by_node(views)
+    essential = {*_presence.reported_leaders(list(responding.items()))}
+    essential.update(() if state["quorum"]["ok"] else setup["voters"])
+    unreachable = {name for name, result in observed.items() if result.get("unreachable")}
+    unreachable.update(name for name in setup["voters_outside"] if name in setup["vanished"])
+    for name in unreachable.difference(essential, responding):
+        # Without an earlier report, only a heartbeat keeps a node's place as a seed or relay, however rare they are.
+        keeps_place = only_diagnoses or name in setup["seen_lately"]
+        max_age = _rare_heartbeats.MAX_HEARTBEAT_AGE if keeps_place else math.inf
+        if _vanished.has_stopped_heartbeats(name, responding.values(), max_age):
+            yield name
 
 
 def _unresponsive_with_recent_heartbeat(setup: RunSetup, views: t.Mapping[str, View | None]) -> list[str]:

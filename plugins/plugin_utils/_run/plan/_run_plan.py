@@ -19,6 +19,7 @@ from ..._findings._catalogue import Trait
 from ..._records._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from ..._records._types import SavedPlan
 from ..._topology import _raft, _wave_order
+from ..check import _vanished
 from ..request import _inputs
 from . import (
     _environments,
@@ -172,21 +173,23 @@ def _kept_engines(survey: Survey, chosen: ChosenWork) -> list[str]:
 def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> VotersPart:
     cluster, change, state = survey.cluster, desired.voter_change, diagnosis["state"]
     former = change.former if change else []
-    leased = [
+    managed = [
         name for name in dict.fromkeys([*survey.voters, *former]) if _providers.is_managed(cluster["hosts"].get(name))
     ]
+    unreachable = {name for name, result in survey.inputs.observed.items() if result.get("unreachable")}
+    unreachable.update(name for name, view in survey.inputs.outside.items() if view is None)
     candidates = [*state["quorum"]["alive_ids"], *cluster["voters"], *survey.scope]
     return {
         "voters": survey.voters,
         "voters_needed": _facts.UPSTREAM_MIN_VOTERS,
-        "leased": leased,
+        "leased": _vanished.voters_to_contact(managed, unreachable, [survey.voters, former]),
         "former_voters": former,
         "newly_listed": change.new if change else [],
         # An unmanaged voter keeps its list until the operator restarts it, so the run can't wait for that.
-        "listed_voters": list(cluster["voters"]) if change and set(survey.voters) <= set(leased) else [],
+        "listed_voters": list(cluster["voters"]) if change and set(survey.voters) <= set(managed) else [],
         "endpoints": _inputs.endpoints([*cluster["voters"], *former, *_witnesses(survey, diagnosis)], cluster),
         "asked": next((name for name in candidates if name in survey.observations), None),
-        "leader_outside_limit": not state["leader_agreed"] and not set(leased) <= set(survey.scope),
+        "leader_outside_limit": not state["leader_agreed"] and not set(managed) <= set(survey.scope),
     }
 
 

@@ -163,15 +163,22 @@ def resolve_names(settings: Settings, text: bytes, source: str, recovers: bool =
 # --- the newest report ---
 
 
-def _unreachable_since(report: EarlierReport | None) -> dict[str, str]:
+def _unreachable_since(
+    report: EarlierReport | None, prefixes: tuple[str, ...] = ("UNREACHABLE ", "UNREACHABLE.")
+) -> dict[str, str]:
     """Return the nodes that could not be reached when the report was written, and since when."""
     history = report.get("history") if report else None
     records = (history.get("findings") if history else None) or {}
     return {
         name.partition(" ")[2]: str(record.get("since") or record.get("first_seen"))
         for name, record in records.items()
-        if name.startswith(("UNREACHABLE ", "UNREACHABLE.")) and record.get("present", True)
+        if name.startswith(prefixes) and record.get("present", True)
     }
+
+
+def silent_nodes(report: EarlierReport | None) -> list[str]:
+    """Return the nodes that had neither SSH nor heartbeats when the report was written."""
+    return list(_unreachable_since(report, ("UNREACHABLE.silent ",)))
 
 
 def long_unreachable(report: EarlierReport | None, now: float, lost_after: float) -> dict[str, str]:

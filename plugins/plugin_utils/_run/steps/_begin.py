@@ -17,7 +17,7 @@ from ..._monitoring import _schedule, _schedule_trial
 from ..._records._run_types import RunSetup
 from ..._report import _history, _report_files, _reports_directory, _unfinished_runs
 from .._state import RunState
-from ..check import _probe_plan
+from ..check import _local_tailscale, _probe_plan, _vanished
 from ..request import _inputs, _invocation, _stated_request, _task_context, _variable_files
 from ..work import _saved_sets
 
@@ -47,9 +47,8 @@ class Begin(_task_context.RunAction):
         try:
             text = _regular_file.read(source)
             settings = _inputs.resolve_names(settings, text, source, _tasks.traits(task).recovers)
-            settings = _variable_files.checked(
-                settings, task_vars, _inputs.read_cluster(text, source, settings)["hosts"]
-            )
+            entries = _inputs.read_cluster(text, source, settings)["hosts"]
+            settings = _variable_files.checked(settings, task_vars, entries)
             request = _stated_request.build(task, settings, task_vars)
             hosts = list(task_vars["ansible_play_batch"])
             maintenance = _task_context.rendered_variable(self, state, hosts, "p2p_maintenance")
@@ -62,6 +61,9 @@ class Begin(_task_context.RunAction):
             "settings": settings,
             "seen_lately": _inputs.recently_seen(report, now.timestamp(), settings["p2p_lost_after"]),
             "lost_long": _inputs.long_unreachable(report, now.timestamp(), settings["p2p_lost_after"]),
+            "vanished": _vanished.suspects(
+                entries, _local_tailscale.read(()).status, _inputs.silent_nodes(report), request
+            ),
             "copy_seconds": 0 if _schedule_trial.is_running() else _schedule.copy_seconds(os.environ),
             "activity": _saved_sets.with_later_copies(
                 _history.parse(report)["activity"], settings["p2p_networks_directory"]

@@ -1037,6 +1037,8 @@ def cluster_watch(observed, final=False, outside=()):
     setup = {
         **_probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, list(observed)),
         "settings": healthy.SETTINGS,
+        "seen_lately": [],
+        "vanished": [],
     }
     views = {name: (item.get("observation") or {}).get("view") for name, item in observed.items()}
     unheard = _heartbeat_wait.awaited_nodes(setup, observed, views, setup["expected"], final)
