@@ -373,7 +373,7 @@ class Run:
             raise AnsibleConnectionFailure("ssh: connect to host port 22: Connection timed out")
         if self.cancel_in and (name, sum(call[1] == name for call in self.calls)) == self.cancel_in[:2]:
             self.cancelled_at = self.cluster.now + self.cancel_in[2]
-        is_direct = "code" in arguments
+        is_direct = "entry_point" in arguments
         arguments = json.loads(json.dumps(arguments["parameters"] if is_direct else arguments))
 
         def begin(instance, argument_spec, **_others):
