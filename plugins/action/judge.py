@@ -20,7 +20,7 @@ from ..plugin_utils._diagnosis import _activity
 from ..plugin_utils._facts import _rare_heartbeats
 from ..plugin_utils._hosts_file import _spelling
 from ..plugin_utils._records._run_types import RunPlan
-from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
+from ..plugin_utils._report import _estimate, _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
 from ..plugin_utils._run.check import _local_tailscale, _open_ports, _probe_plan, _voter_hosts_files
 from ..plugin_utils._run.mac import _agent_setup, _local_logs, _mac_check, _mac_plan, _new_leader
@@ -109,6 +109,7 @@ class ActionModule(_task_context.RunAction):
         lines += run_plan["trainings"]["lines"] if check.is_first and "trainings" in run_plan else []
         output = {
             "plan_lines": lines,
+            "closing_seconds": _estimate.closing_seconds(run_plan, state.setup["settings"]),
             "lines": _screen.diagnosis_lines(run_plan["before"]) + lines,
             **_stages(state, run_plan, lines),
         }
@@ -333,6 +334,7 @@ class _Check:
             return run_plan, lines
         # The Macs have lines of their own.
         plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}}, self.observed)
+        plan["time"]["seconds"] += _estimate.mac_seconds(run_plan, self.setup["settings"])
         is_brief = not (self.action._task.check_mode or self.state.only_diagnoses)
         summary = _plan_text.lines(
             plan, is_brief, bool(run_plan.get("hosts_paths")), len(run_plan.get("installations", ()))

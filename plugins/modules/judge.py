@@ -70,6 +70,10 @@ is_idle:
   description: Whether the run has nothing to do or to announce before its report.
   type: bool
   returned: always
+closing_seconds:
+  description: The estimated time of the verification, the Mac and the trainings, which follow the restarts.
+  type: float
+  returned: success
 look_again:
   description: Whether to observe the nodes once more, because something is missing that was seen just before, such as a
     node or the leader.

@@ -483,6 +483,8 @@ class OptionalPart(t.TypedDict, total=False):
     is_invalid: bool
     msg: str
     plan_lines: list[str]
+    # The estimate for all that follows the waves.
+    closing_seconds: float
 
 
 class RequiredPart(VotersPart, WorkPart, LeaderPart):

@@ -8,16 +8,13 @@ import typing as t
 from ...module_utils._service.operation import STEPS_BEFORE_CHANGE
 from .._base import _text
 from .._base._task_results import RestartResult
-from .._records._run_types import RunPlan, canaries
 from .._records._types import ClusterSnapshot
-from . import _report, _snapshot
+from . import _estimate, _report, _snapshot
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all of them.
 MAX_LINES = 8
 # The longest list of nodes in one of them.
 MAX_NAMES = 200
-# The interval between voters' heartbeats. The guard and a check usually take this long, unless `p2p_window` is shorter.
-GUARD_SECONDS = 15.0
 # A node that waits for jobs reports that every 30 s. Without a report for this long, its restart has begun.
 JOB_WAIT_REPORT_SECONDS = 40.0
 
@@ -84,33 +81,14 @@ def truncate(line: str, width: int | None) -> str:
     return line if width is None or len(line) <= width else line[: max(0, width - 1)] + "…"
 
 
-class WaveProgress(t.NamedTuple):
-    """Nodes that restart together, and how long the soak and the guard take before that."""
-
-    nodes: int
-    wait_seconds: float = 0.0
-    # Nobody knows when a job ends, so there is no estimate until such a wave has finished.
-    waits_for_jobs: bool = False
-
-
-def planned_waves(run_plan: RunPlan) -> list[WaveProgress]:
-    """Return the waves of a run plan."""
-    guarded, soaking = set(run_plan["voters"]) - set(run_plan["before"]["work"]["down"]), set(canaries(run_plan))
-    waves, soak = [], 0.0
-    for names in run_plan["waves"]:
-        waits_for_jobs = bool(run_plan["job_wait"]) and not run_plan["later"].keys().isdisjoint(names)
-        guard = 0.0 if guarded.isdisjoint(names) else GUARD_SECONDS
-        waves.append(WaveProgress(len(names), soak + guard, waits_for_jobs))
-        soak = 0.0 if soaking.isdisjoint(names) else run_plan["soak_seconds"]
-    return waves
-
-
 class Progress:
     """The progress of one stage. Times are in seconds, from a monotonic clock."""
 
-    def __init__(self, stage: Stage, now: float, *, waves: t.Sequence[WaveProgress] = ()) -> None:
-        """Start the stage. `waves` lists the restarts of the run in order, if they are known."""
-        self.stage, self.since, self.waves = stage, now, waves
+    def __init__(
+        self, stage: Stage, now: float, *, waves: t.Sequence[_estimate.Wave] = (), closing_seconds: float = 0.0
+    ) -> None:
+        """Start the stage. `waves` lists the restarts of the run in order, and `closing_seconds` follow them."""
+        self.stage, self.since, self.waves, self._closing_seconds = stage, now, waves, closing_seconds
         self._total_suffix = f" of {sum(wave.nodes for wave in waves)}" if waves else ""
         self.task, self.task_since = "", now
         self.status = ""
@@ -122,8 +100,7 @@ class Progress:
         self._restarting = False
         # The position of each node that has had its turn.
         self._turns: dict[str, int] = {}
-        # How many waves have finished, and when the last one did.
-        self._waves_done, self._last_wave_end = 0, now
+        self._wave_ends: list[float] = []
         # What each node of this task waits for and when it has last reported that, and how long each wave has waited.
         self._job_waits: dict[str, tuple[str, float]] = {}
         self._waited_for_jobs: dict[int, float] = {}
@@ -170,14 +147,12 @@ class Progress:
         `result` comes from `orchestrator_service`. Return None if there is nothing to report, or an error reports it.
         """
         number = self._turns.setdefault(node, len(self._turns) + 1)
+        ends = self._wave_ends
         if result.get("awaited_jobs"):
-            longest = self._waited_for_jobs.get(self._waves_done, 0.0)
-            self._waited_for_jobs[self._waves_done] = max(longest, result.get("waited") or 0.0)
-        while (
-            self._waves_done < len(self.waves)
-            and sum(wave.nodes for wave in self.waves[: self._waves_done + 1]) <= number
-        ):
-            self._waves_done, self._last_wave_end = self._waves_done + 1, now
+            longest = self._waited_for_jobs.get(len(ends), 0.0)
+            self._waited_for_jobs[len(ends)] = max(longest, result.get("waited") or 0.0)
+        while len(ends) < len(self.waves) and sum(wave.nodes for wave in self.waves[: len(ends) + 1]) <= number:
+            ends.append(now)
         if result.get("unreachable"):
             outcome = "is no longer reachable"
         elif result.get("left"):
@@ -225,19 +200,22 @@ class Progress:
         return f"{activity}{node_count}, {_text.format_duration(now - self.task_since)}"
 
     def _remaining(self, now: float) -> str:
-        """Describe the remaining time. The guard and the soak are known, and finished waves predict the rest."""
-        pending = self.waves[self._waves_done :]
+        """Describe the rest of the run. The guard and the soaks are known, and finished waves predict the others."""
+        ends, pending = list(self._wave_ends), self.waves[len(self._wave_ends) :]
         is_waiting = not self._job_waits.keys().isdisjoint(self.running)
-        if not self._waves_done or not pending or is_waiting or any(wave.waits_for_jobs for wave in pending):
+        if not ends or is_waiting or any(wave.waits_for_jobs for wave in pending):
             return ""
-        waited = sum(wave.wait_seconds for wave in self.waves[: self._waves_done])
-        waited += sum(seconds for wave, seconds in self._waited_for_jobs.items() if wave < self._waves_done)
-        seconds_per_wave = max(0.0, self._last_wave_end - self.since - waited) / self._waves_done
-        end = self._last_wave_end
+        work = 0.0
+        for number, end in enumerate(ends):
+            waited = self.waves[number].guard_seconds + self._waited_for_jobs.get(number, 0.0)
+            work += end - _estimate.next_start(self.waves, ends[:number], self.since) - waited
+        seconds_per_wave = max(0.0, work) / len(ends)
         for wave in pending:
+            start = _estimate.next_start(self.waves, ends, self.since)
             # A wave that takes longer than expected does not shorten the later ones.
-            end = max(now, end + wave.wait_seconds + seconds_per_wave)
-        return f", about {_text.format_duration(max(1.0, end - now))} left"
+            ends.append(max(now, start + wave.guard_seconds + seconds_per_wave))
+        left = max(0.0, _estimate.next_start(self.waves, ends, self.since) - now) + self._closing_seconds
+        return f", about {_text.format_duration(max(1.0, left))} left" if pending or left else ""
 
     def end(self, now: float, *, check_mode: bool = False) -> str | None:
         """Summarize what the stage did, or return None if there is nothing to report."""

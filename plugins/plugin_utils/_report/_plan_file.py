@@ -16,16 +16,12 @@ from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
 from .._desired import _rendering
 from .._findings._findings import Finding
-from .._records._run_types import RunPlan, RunSetup, canaries, keeps_planned_order, skipped_at_once
+from .._records._run_types import RunPlan, RunSetup, keeps_planned_order, skipped_at_once
 from .._records._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 from .._topology import _wave_order
-from . import _console, _preconditions
+from . import _estimate, _preconditions
 
 NEW_PLAN_ADVICE = "make a new one with `ansible-playbook ringrift.p2p.plan`, or with `--check` in place of p2p_plan"
-# How long a restart takes a node out of the cluster, measured with RingRift's orchestrator.
-DEFAULT_RESTART_SECONDS = 30.0
-# Rough times of an installation, and of the download of a PyTorch with CUDA. All machines work side by side.
-INSTALLATION_SECONDS, PYTORCH_SECONDS = 60.0, 120.0
 RestartTimes = t.Mapping[str, t.Sequence[float]]
 CLEAR_FLAG = "clear the forced-leader flag"
 HOUSEKEEPING_STEPS = {
@@ -229,7 +225,7 @@ def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> lis
         wave_voters, alive_during_wave = voters & restarted, alive - restarted
         seconds = max((_restart_time(name, settings, measured) for name in restarted), default=0.0)
         if wave_voters - down:
-            seconds += _guard_seconds(settings)
+            seconds += _estimate.guard_seconds(settings)
         waves.append(
             {
                 "nodes": list(nodes),
@@ -244,20 +240,14 @@ def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> lis
     return waves
 
 
-def _guard_seconds(settings: Settings) -> float:
-    return min(float(settings["p2p_window"]), _console.GUARD_SECONDS)
-
-
 def _restart_time(name: str, settings: Settings, measured: RestartTimes) -> float:
     """Estimate a restart in seconds: the median of the node's earlier ones, or of all nodes, or a default."""
     durations = measured.get(name) or [seconds for times in measured.values() for seconds in times]
     return (
-        statistics.median(durations) if durations else min(DEFAULT_RESTART_SECONDS, float(settings["p2p_join_timeout"]))
+        statistics.median(durations)
+        if durations
+        else min(_estimate.DEFAULT_RESTART_SECONDS, float(settings["p2p_join_timeout"]))
     )
-
-
-def _verification_seconds(settings: Settings) -> float:
-    return 2 * _guard_seconds(settings) + float(settings["p2p_stable_for"])
 
 
 def _installation_seconds(run_plan: RunPlan, settings: Settings) -> float:
@@ -269,23 +259,31 @@ def _installation_seconds(run_plan: RunPlan, settings: Settings) -> float:
         item["gpus"]["are_needed"] and not any(python["torch_folder"] for python in item["pythons"])
         for item in installations
     )
-    seconds = (INSTALLATION_SECONDS if installations else 0.0) + (PYTORCH_SECONDS if downloads_pytorch else 0.0)
+    seconds = (_estimate.INSTALLATION_SECONDS if installations else 0.0) + (
+        _estimate.PYTORCH_SECONDS if downloads_pytorch else 0.0
+    )
     # The leader of a new cluster starts before the other nodes.
     starts = 2 if "founding" in run_plan else 1
-    return seconds + _guard_seconds(settings) + starts * DEFAULT_RESTART_SECONDS + _verification_seconds(settings)
+    return (
+        seconds
+        + _estimate.guard_seconds(settings)
+        + starts * _estimate.DEFAULT_RESTART_SECONDS
+        + _estimate.verification_seconds(settings)
+    )
 
 
 def _estimate_time(
     waves: t.Sequence[PlannedWave], run_plan: RunPlan, settings: Settings, measured: RestartTimes
 ) -> PlannedTime:
-    verification = _verification_seconds(settings) if run_plan["act"] else 0.0
     # A run waits only once, for all nodes together.
     job_wait = run_plan["job_wait"] if run_plan["later"] else 0.0
-    soak = len(canaries(run_plan)) * settings["p2p_soak"]
+    planned = _estimate.waves(run_plan, [wave["nodes"] for wave in waves])
+    ends: list[float] = []
+    for wave in waves:
+        ends.append(_estimate.next_start(planned, ends, 0.0) + wave["seconds"])
+    later = _estimate.closing_seconds(run_plan, settings) + _installation_seconds(run_plan, settings)
     return {
-        "seconds": round(
-            sum(wave["seconds"] for wave in waves) + soak + verification + _installation_seconds(run_plan, settings), 1
-        ),
+        "seconds": round(_estimate.next_start(planned, ends, 0.0) + later, 1),
         "basis": "measured" if any(measured.values()) else "settings",
         "restarts": sum(len(times) for times in measured.values()),
         "jobs": job_wait,

@@ -19,7 +19,7 @@ from .._facts._facts import Observations, has_code
 from .._records._run_types import NodeWork, RunPlan, RunSetup, canaries, skipped_at_once
 from .._records._types import PlannedWave, SavedPlan
 from .._topology import _raft
-from . import _console, _job_text, _plan_file, _request
+from . import _console, _estimate, _job_text, _plan_file, _request
 
 
 def describe_tolerance(plan: SavedPlan) -> str:
@@ -62,7 +62,7 @@ def describe_time(plan: SavedPlan) -> str:
     if time["basis"] == "measured":
         basis = f"based on {_text.pluralize(time['restarts'], 'measured restart')}"
     else:
-        basis = f"assuming {_plan_file.DEFAULT_RESTART_SECONDS:g} s per restart"
+        basis = f"assuming {_estimate.DEFAULT_RESTART_SECONDS:g} s per restart"
     jobs = f"; waiting for jobs may take {_text.format_duration(time['jobs'])} more" if time["jobs"] else ""
     return f"about {_text.format_duration(time['seconds'])}, {basis}{jobs}"
 

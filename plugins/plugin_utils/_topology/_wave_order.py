@@ -139,6 +139,33 @@ def with_canary(
     return result
 
 
+def with_early_voter(
+    planned: t.Sequence[list[str]],
+    changes: t.Mapping[str, t.AbstractSet[str]],
+    voters: t.Sequence[str],
+    state: ClusterState,
+    options: WaveOptions,
+) -> list[list[str]]:
+    """Restart the first voter right after the canary, so that the other workers restart during that voter's soak.
+
+    `changes` has the untested changes of each node. The voter only passes connected workers, so no repair waits for it,
+    and only if nothing is expected to hold it up.
+    """
+    result, connected = list(planned), set(state["connected_ids"])
+    position = next((number for number, wave in enumerate(result) if not set(wave).isdisjoint(voters)), 0)
+    if not position:
+        return result
+    voter, earlier = result[position][0], list(enumerate(result[:position]))
+    is_ready = voter in connected and voter not in (state["leader"], *options.busy, *options.raft_leaders)
+    may_stop = state["leader_agreed"] and guard.has_enough_voters(voter, state["quorum"]["alive_ids"], [voters], None)
+    suitable = {name for name in connected.difference(options.busy) if changes[voter] <= changes.get(name, set())}
+    canary = next((number for number, wave in earlier if not suitable.isdisjoint(wave)), None)
+    if changes[voter] and is_ready and may_stop and canary is not None:
+        repairs = [number for number, wave in earlier if not connected.issuperset(wave)]
+        result.insert(max([canary, *repairs]) + 1, result.pop(position))
+    return result
+
+
 def with_needed_voters_first(
     planned: t.Sequence[list[str]], voters: t.Sequence[str], alive: t.Iterable[str], minimum: int | None
 ) -> list[list[str]]:

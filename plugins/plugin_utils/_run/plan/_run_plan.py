@@ -255,6 +255,10 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
     waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
     if order.workers_first:
         waves = _wave_order.with_canary(waves, down, busy)
+        changes_roles = successor or desired.voter_change
+        if survey.settings["p2p_soak"] and not changes_roles:
+            changes = {name: set(_node_work.untested_changes(chosen.nodes[name])) for name in restart}
+            waves = _wave_order.with_early_voter(waves, changes, survey.voters, chosen.diagnosis["state"], order)
     if survey.is_new_cluster and (leader := desired.plan["leader"]) in restart:
         return list(filter(None, ([leader], [name for name in restart if name != leader])))
     if successor and not (successor in down and successor in waves[0]):

@@ -31,7 +31,7 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
     run_plan, previous, settings = state.plan, state.last_wave, state.setup["settings"]
     history: WaveHistory = previous or _before_first_wave(run_plan)
     leader, agreed, alive = _after_wave(state, history)
-    chosen = _next_nodes(run_plan, history, leader)
+    chosen = upcoming(state, history)
     stopped = stop_reason(state)
     if check_mode and not stopped:
         stopped = _expected_refusal(run_plan, chosen, alive | _unchecked_voters(run_plan))
@@ -74,11 +74,24 @@ def held_voters(state: RunState) -> list[str]:
     """Return the running voters that lose their turn, because no worker has started with the commit."""
     run_plan = state.plan
     voters = run_plan.get("trial", {}).get("after_worker", [])
-    for name, outcome in state.outcomes.items() if voters else ():
-        has_started = outcome.restart and not outcome.restart.get("left") and outcome.status is OutcomeStatus.DONE
-        if has_started and not _is_voter(run_plan, name) and "code" in run_plan["nodes"][name]["changes"]:
-            return []
+    if not voters or "code" in _tried_by_workers(state):
+        return []
     return [name for name in voters if name not in run_plan["before"]["work"]["down"]]
+
+
+def _tried_by_workers(state: RunState) -> set[str]:
+    """Return the kinds of changes with which this run has started a worker."""
+    tried: set[str] = set()
+    for name, outcome in state.outcomes.items():
+        has_started = outcome.restart and not outcome.restart.get("left") and outcome.status is OutcomeStatus.DONE
+        if has_started and not _is_voter(state.plan, name):
+            tried |= changes_of(state.plan, name)
+    return tried
+
+
+def changes_of(run_plan: RunPlan, name: str) -> set[str]:
+    """Return the kinds of untested changes that a node's restart puts into use."""
+    return set(run_plan["nodes"][name]["changes"]) if name in run_plan["nodes"] else set()
 
 
 def held_nodes(state: RunState) -> dict[str, Remaining]:
@@ -90,8 +103,19 @@ def held_nodes(state: RunState) -> dict[str, Remaining]:
 
 
 def upcoming(state: RunState, last: WaveHistory) -> list[str]:
-    """Return the nodes that would restart after the `last` wave."""
-    return _next_nodes(state.plan, last, _after_wave(state, last)[0])
+    """Return the nodes that would restart after the `last` wave.
+
+    If the canary was skipped, a working voter lets the remaining workers pass until one of them has tried its change.
+    """
+    run_plan, leader = state.plan, _after_wave(state, last)[0]
+    chosen = _next_nodes(run_plan, last, leader)
+    changes_roles = run_plan["successor"] or run_plan["former_voters"] or run_plan.get("recovering")
+    working_voters = [name for name in chosen if name in run_plan["before"]["state"]["quorum"]["alive_ids"]]
+    changes = {change for name in working_voters for change in changes_of(run_plan, name)}
+    if changes_roles or not changes or changes <= _tried_by_workers(state):
+        return chosen
+    workers = [wave for wave in run_plan["waves"] if set(wave).isdisjoint([*run_plan["voters"], leader])]
+    return _wave_order.next_wave(workers, last["past"], None) or chosen
 
 
 def _next_nodes(run_plan: RunPlan, last: WaveHistory, leader: str | None) -> list[str]:

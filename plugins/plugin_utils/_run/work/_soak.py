@@ -58,17 +58,15 @@ def _confirmation(state: RunState, names: t.Iterable[str], now: float) -> Confir
     run_plan, processes, soak = state.plan, started_processes(state), state.setup["settings"]["p2p_soak"]
     voters = {*run_plan["voters"], *run_plan["former_voters"], state.last_wave["leader"] if state.last_wave else None}
     remaining = 0.0
-    for change, is_voter in {(change, name in voters) for name in names for change in _changes(run_plan, name)}:
-        changed = [name for name in processes if change in _changes(run_plan, name)]
+    for change, is_voter in {
+        (change, name in voters) for name in names for change in _waves.changes_of(run_plan, name)
+    }:
+        changed = [name for name in processes if change in _waves.changes_of(run_plan, name)]
         peers = [name for name in changed if is_voter and name in voters] or changed
         if peers:
             remaining = max(remaining, min(processes[name]["running_since"] for name in peers) + soak - now)
     interval = max(MIN_CHECK_INTERVAL, soak / CHECKS_PER_SOAK)
     return {"nodes": list(processes), "wait": min(remaining, interval), "repeat": remaining > interval}
-
-
-def _changes(run_plan: RunPlan, name: str) -> set[str]:
-    return set(run_plan["nodes"][name]["changes"]) if name in run_plan["nodes"] else set()
 
 
 def crashed_nodes(state: RunState) -> list[str]:
@@ -82,8 +80,8 @@ def crashed_nodes(state: RunState) -> list[str]:
 
 def nodes_with_failed_change(state: RunState) -> list[str]:
     """Return the nodes whose files have code or settings with which some node has failed."""
-    failed = {change for name in crashed_nodes(state) for change in _changes(state.plan, name)}
-    return [name for name in state.outcomes if failed & _changes(state.plan, name)]
+    failed = {change for name in crashed_nodes(state) for change in _waves.changes_of(state.plan, name)}
+    return [name for name in state.outcomes if failed & _waves.changes_of(state.plan, name)]
 
 
 def with_failed_change(final_plan: RunPlan, state: RunState) -> RunPlan:
@@ -179,17 +177,21 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> _command.Requi
     `lasting` lists the nodes that still have changes of this run.
     """
     run_plan = state.plan
-    crashed = [name for name in (*crashed_nodes(state), *late_exits(state)) if _changes(run_plan, name)]
+    crashed = [name for name in (*crashed_nodes(state), *late_exits(state)) if _waves.changes_of(run_plan, name)]
     if not crashed:
         return None
-    kinds = {change for name in crashed for change in _changes(run_plan, name)}
+    kinds = {change for name in crashed for change in _waves.changes_of(run_plan, name)}
     problem = f"{_text.join_names(crashed, 3)} did not stay up with the new {' and '.join(sorted(kinds))}"
     for name in crashed:
         observation = state.node(name).first_check.get("observation")
-        if "code" in _changes(run_plan, name) and observation and _starts_own_checkout(state, name, observation):
+        if (
+            "code" in _waves.changes_of(run_plan, name)
+            and observation
+            and _starts_own_checkout(state, name, observation)
+        ):
             # No rollback moves a checkout that no run has moved.
             return _pulled_commit.return_step(problem, observation)
-    remaining = [name for name in lasting if kinds & _changes(run_plan, name)]
+    remaining = [name for name in lasting if kinds & _waves.changes_of(run_plan, name)]
     if remaining:
         return _command.required_step(f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK)
     return _command.required_step(f"{problem}, so the change was rolled back. Fix the error above before you try again")

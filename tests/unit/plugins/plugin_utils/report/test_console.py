@@ -16,6 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _fin
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _change_text,
     _console,
+    _estimate,
     _layout,
     _next_step,
     _report,
@@ -45,7 +46,7 @@ def rolled(progress, nodes, began, ended, result=None):
 
 
 def test_restarts_show_the_current_node_and_each_that_is_back():
-    progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(1)] * 22)
+    progress = _console.Progress(RESTART, 0.0, waves=[_estimate.Wave(1)] * 22)
     for number in range(6):
         rolled(progress, [f"n{number}"], number * 12.0, (number + 1) * 12.0)
     assert progress.line(72.0) == "restarting, 6 of 22 done, about 3 min left: restart the orchestrator, 12 s"
@@ -68,7 +69,7 @@ def test_check_mode_does_not_claim_to_verify():
 
 
 def test_all_nodes_of_a_wave_are_counted():
-    progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(3), _console.WaveProgress(3)])
+    progress = _console.Progress(RESTART, 0.0, waves=[_estimate.Wave(3), _estimate.Wave(3)])
     progress.begin("Restart", 0.0, restarting=True)
     for node in ("a", "b", "c"):
         progress.start(node, 0.0)
@@ -83,7 +84,7 @@ def test_all_nodes_of_a_wave_are_counted():
 
 
 def test_the_remaining_time_includes_the_guard():
-    waves = [_console.WaveProgress(2), _console.WaveProgress(1, 180.0), _console.WaveProgress(1, 180.0)]
+    waves = [_estimate.Wave(2), _estimate.Wave(1, 180.0), _estimate.Wave(1, 180.0)]
     progress = _console.Progress(RESTART, 0.0, waves=waves)
     assert rolled(progress, "ab", 0.0, 30.0)[-1].endswith("b back after 14 s, about 7 min left")
     assert rolled(progress, "c", 30.0, 240.0) == ["restarting 3 of 4: c back after 14 s, about 4 min left"]
@@ -94,7 +95,8 @@ def update_of(changes, later=()):
     nodes = {name: {"changes": changes} for name in "abc"}
     run_plan = {"waves": [["a"], ["b"], ["c"]], "voters": ["b", "c"], "nodes": nodes, "soak_seconds": 40.0}
     run_plan.update(job_wait=600.0, later=dict.fromkeys(later))
-    return _console.Progress(RESTART, 0.0, waves=_console.planned_waves({**run_plan, "before": {"work": {"down": []}}}))
+    run_plan["before"] = {"work": {"down": []}, "state": {"leader": "c"}}
+    return _console.Progress(RESTART, 0.0, waves=_estimate.waves(run_plan, run_plan["waves"]))
 
 
 def test_the_remaining_time_includes_the_soaks_of_the_first_node_and_the_first_voter():
@@ -133,7 +135,7 @@ def test_a_slow_wave_leaves_time_for_the_later_ones():
 
 
 def test_skipped_and_unreachable_nodes_are_counted_as_restarts():
-    progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(1)] * 5)
+    progress = _console.Progress(RESTART, 0.0, waves=[_estimate.Wave(1)] * 5)
     left = {"left": True, "left_cause": "2 training jobs still run"}
     assert rolled(progress, "a", 0.0, 1.0, left)[0].startswith(
         "restarting 1 of 5: a skipped: 2 training jobs still run, about"
