@@ -81,13 +81,16 @@ def task_seconds(events: t.Sequence[Event], start: float, end: float) -> list[tu
     return sorted(seconds.items(), key=lambda item: -item[1])
 
 
-def measure(checkout: Path, playbook: str, options: t.Sequence[str]) -> Run:
-    """Run a playbook of a checkout."""
+def measure(
+    checkout: Path, playbook: str, options: t.Sequence[str], variables: t.Mapping[str, str] | None = None
+) -> Run:
+    """Run a playbook of a checkout. `variables` are added to its environment."""
     with tempfile.NamedTemporaryFile("r", encoding="utf-8") as log:
         environment = {
             "ANSIBLE_CONFIG": str(checkout / "ansible.cfg"),
             "ANSIBLE_CALLBACK_PLUGINS": str(HERE / "callback_plugins"),
             "P2P_RUN_EVENTS": log.name,
+            **(variables or {}),
         }
         start = time.time()
         process = subprocess.run(
