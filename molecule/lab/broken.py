@@ -72,7 +72,7 @@ OTHER_UNIT = os.environ.get("LAB_FIELD_OTHER_UNIT", "vultr-a100-40gb").split()
 BY_ROOT = ("hetzner", "vultr")
 # The software asks lsof at its start and crashes where it is missing; it is missing on this provider's machines.
 WITHOUT_LSOF = "lambda"
-# What the orchestrator writes belongs to root, as the field's units have it.
+# What the orchestrator writes belongs to root, as the field's units have it. A Mac's agent runs as its user.
 WRITTEN = ("data", "data/coordination", "logs", "p2p_state")
 PYSYNCOBJ = {
     "pysyncobj/__init__.py": "",
@@ -240,7 +240,9 @@ def files(node, known, hosts_file):
         result.append(File(TOKEN_FILE, f"{TOKEN}\n", mode=0o600, owner=node.user))
         if unit in mechanisms:
             mechanisms[unit] = mechanisms[unit]._replace(text=f"{mechanisms[unit].text}\n{STOP_COMMAND}")
-    result += [File(path, item.text, link=item.link, mode=item.mode) for path, item in mechanisms.items()]
+    for path, item in mechanisms.items():
+        owner = node.user if path.startswith(f"{node.home}/") else "root"
+        result.append(File(path, item.text, link=item.link, mode=item.mode, owner=owner))
     result.append(File(f"{node.path}/config/distributed_hosts.yaml", hosts_file, owner=node.user))
     if node.name in LOCKED:
         result += _bystander()
@@ -260,7 +262,8 @@ def folders(node):
     owned = [root, *(f"{root}/{path}" for path in below), f"{node.path}/config"]
     result = [(os.path.dirname(TOKEN_FILE), node.user, 0o700)] if IS_TODAY else []
     result += [(path, node.user, 0o755) for path in owned]
-    return result + [(f"{node.path}/{name}", "root", 0o755) for name in WRITTEN]
+    writer = node.user if node.provider == "mac" else "root"
+    return result + [(f"{node.path}/{name}", writer, 0o755) for name in WRITTEN]
 
 
 def stale_claim(node, pid, now):

@@ -64,9 +64,7 @@ def play(name, reports):
         f"--extra-vars=p2p_reports_directory={reports} {SETTINGS}",
     ]
     summary = None
-    # The empty node gets the token from this file.
-    environment = {**os.environ, "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": inventory.TOKEN_FILE}
-    with subprocess.Popen(command, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True, bufsize=1) as process:
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, bufsize=1) as process:
         for line in process.stdout:
             print(line, end="", flush=True)
             if SUMMARY.match(line):
@@ -83,6 +81,8 @@ def create_lab(names):
     command = [sys.executable, os.path.join(os.path.dirname(__file__), "lab.py"), "break", "--only", *names]
     if subprocess.run([*command, f"--empty={EMPTY}"], env={**os.environ, **LAB_ENVIRONMENT}, check=False).returncode:
         sys.exit(1)
+    # The token is in the inventory, because the commands that a run prints have no environment variables.
+    inventory.set_variables(EMPTY, orchestrator_cluster_token=TOKEN)
 
 
 def timed(times, name, work, *arguments):

@@ -42,6 +42,8 @@ OTHERS = (
 # With LAB_MAC=1, the example's Mac is a member and the preferred leader, as in RingRift's own cluster.
 MAC = "mac-studio"
 WITH_MAC = bool(os.environ.get("LAB_MAC"))
+# The voter whose place the Mac takes, if any.
+MAC_REPLACES = os.environ.get("LAB_MAC_REPLACES")
 NAMES = LAMBDA + VAST + OTHERS + ((MAC,) if WITH_MAC else ())
 # These nodes are disconnected: by a stale lock, by a hung event loop, and because they reach no seed or have no relay.
 LOCKED = ("lambda-gh200-2", "lambda-gh200-5")
@@ -120,10 +122,13 @@ def _with_mac(text):
     """Return the hosts file with the Mac as its leader, and without hints at the nodes' virtual environments."""
     entry = (
         f"  {MAC}:\n    ssh_host: {EXAMPLE_PUBLIC}90\n    tailscale_ip: {EXAMPLE_OVERLAY}90\n"
-        "    ringrift_path: ~/Development/RingRift/ai-service\n    status: ready\n    role: coordinator\n"
+        "    ssh_user: ubuntu\n    ringrift_path: ~/Development/RingRift/ai-service\n"
+        "    status: ready\n    role: coordinator\n"
     )
     text = re.sub(rf"^  {MAC}:\n(?:    .*\n)+", entry, text, flags=re.MULTILINE)
     text = re.sub(r"^    venv_activate: .*\n", "", text, flags=re.MULTILINE)
+    if MAC_REPLACES:
+        text = text.replace(f"\n  - {MAC_REPLACES}\n", f"\n  - {MAC}\n", 1)
     return text.replace("\np2p_voters:\n", f"\npreferred_leader: {MAC}\np2p_voters:\n", 1)
 
 

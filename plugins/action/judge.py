@@ -163,6 +163,14 @@ class _Check:
         for reason in _long_wait.lost_commit(_task_context.report_of(settings, state.continues), later, revisions):
             raise _inputs.RunError(reason)
 
+    def _refuse_during_other_run(self, directory: str) -> None:
+        """Raise RunError while another run of this controller works, also on a step for which it holds no lease."""
+        other_run = _unfinished_runs.describe_running(directory, os.getppid())
+        if other_run and not self.state.continues:
+            error = _inputs.RunError(f"Another run is in progress: {other_run}. An undo would collide with its work.")
+            error.advice = f"Wait for {other_run} to finish, then run this again"
+            raise error
+
     def recovery(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a recovery, with a new voter list for a cluster that has lost quorum."""
         setup, settings = self.setup, self.setup["settings"]
@@ -180,6 +188,7 @@ class _Check:
         if settings["p2p_plan"]:
             raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
         directory, run_id = _report_files.directory_of(settings), self.setup["run"]["id"]
+        self._refuse_during_other_run(directory)
         past_runs = _report_files.runs_with_changes(directory, run_id, requested_run)
         hosts_path, is_uninstall = os.path.realpath(self.source), self.state.request.traits.uninstalls
         past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
@@ -211,7 +220,7 @@ class _Check:
             _unfinished_rollback.record(directory, run_id, rollback, observations)
         lines = _rollback_text.lines(run_plan, rollback, past_runs, watchdogs, observations)
         if is_uninstall and not run_plan.get("refusals"):
-            lines = _uninstall_text.lines(run_plan, past_runs, observations) + lines[1:]
+            lines = _uninstall_text.lines(run_plan, rollback.previews, past_runs, observations) + lines[1:]
         return run_plan, lines + _mac_lines(run_plan)
 
     def result(self) -> RunPlan:
@@ -302,7 +311,9 @@ class _Check:
         if not may_change_mac:
             return run_plan
         run_plan = _run_plan.without_work(run_plan) if keeps_nodes else run_plan
-        return _mac_check.with_macs(run_plan, facts, state, limit)
+        run_plan = _mac_check.with_macs(run_plan, facts, state, limit)
+        stopped_mac = _mac_plan.awaited_by_voters(run_plan) if self.is_first and not inputs.stopped_mac else None
+        return self._evaluate(inputs._replace(stopped_mac=stopped_mac), text) if stopped_mac else run_plan
 
     def _moves_leader(self, inputs: EvaluationInputs) -> bool:
         """Return whether a run on the Mac alone has to give nodes their part in `p2p_leader`."""

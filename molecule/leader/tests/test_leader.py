@@ -28,7 +28,8 @@ NODES = os.environ["LAB_NODES"].split()
 KNOWN = topology.nodes(topology.load())
 MAC, LOCKED = topology.MAC, "lambda-gh200-5"
 MANAGED = [name for name in NODES if name != MAC]
-VOTERS = [name for name in NODES if KNOWN[name].voter]
+# The Mac votes too.
+VOTERS = [name for name in MANAGED if KNOWN[name].voter]
 # The stand-in's Raft elects the last voter in the alphabet. The hosts file declares hetzner-cpu1 as a coordinator.
 RAFT_LEADER, STANDBY = max(VOTERS), "hetzner-cpu1"
 STABILIZE = "ansible-playbook playbooks/stabilize.yml"
@@ -36,7 +37,7 @@ DIAGNOSE = "ansible-playbook playbooks/diagnose.yml"
 ROLLBACK = "ansible-playbook playbooks/rollback.yml"
 RESTART_MAC, START_MAC = (f"ansible-playbook playbooks/{name}.yml -l {MAC}" for name in ("restart", "setup"))
 MAC_IS_OFF = f"-e p2p_switched_off={MAC}"
-AGENTS = "/root/Library/LaunchAgents"
+AGENTS = f"{KNOWN[MAC].home}/Library/LaunchAgents"
 ORCHESTRATOR = r"python3? scripts/p2p_orchestrator\.py "
 
 
@@ -133,12 +134,17 @@ def write(name, path, content):
     containers.execute(name, "sh", "-c", script, path, stdin=content)
 
 
+def on_mac(*command, stdin=None):
+    """Run a command as the Mac's user, who is not root."""
+    containers.execute(MAC, "runuser", "-u", KNOWN[MAC].user, "--", *command, stdin=stdin)
+
+
 def reload_mac(variable, value):
     """Restart the Mac's orchestrator with another variable, as an operator without the collection would."""
     agent = f"{AGENTS}/com.ringrift.p2p-orchestrator.plist"
-    containers.execute(MAC, "plutil", "-replace", f"EnvironmentVariables.{variable}", "-string", value, agent)
-    script = 'launchctl bootout gui/0 "$0"; until launchctl bootstrap gui/0 "$0"; do sleep 1; done'
-    containers.execute(MAC, "timeout", "60", "sh", "-c", script, agent)
+    on_mac("plutil", "-replace", f"EnvironmentVariables.{variable}", "-string", value, agent)
+    script = 'launchctl bootout "gui/$(id -u)" "$0"; until launchctl bootstrap "gui/$(id -u)" "$0"; do sleep 1; done'
+    on_mac("timeout", "60", "sh", "-c", script, agent)
 
 
 def set_leader_on_mac(leader):
@@ -146,11 +152,11 @@ def set_leader_on_mac(leader):
     text = re.sub(r"(?m)^preferred_leader:.*", f"preferred_leader: {leader}", inventory.hosts_file())
     modified = containers.execute(STANDBY, "stat", "-c", "%Y", hosts_path(STANDBY)).strip()
     script = 'cat >"$0.new" && touch -d "@$1" "$0.new" && mv "$0.new" "$0"'
-    containers.execute(MAC, "sh", "-c", script, hosts_path(MAC), modified, stdin=text.encode())
+    on_mac("sh", "-c", script, hosts_path(MAC), modified, stdin=text.encode())
     reload_mac("RINGRIFT_IS_COORDINATOR", "true" if leader == MAC else "")
     if leader != MAC:
         curl = "curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d {} http://127.0.0.1:8770/election/reset"
-        containers.execute(MAC, *curl.split(), "-H", f"Authorization: Bearer {broken.TOKEN}")
+        on_mac(*curl.split(), "-H", f"Authorization: Bearer {broken.TOKEN}")
 
 
 def assert_refused(command, reason):
@@ -175,7 +181,7 @@ def test_raft_is_found_in_every_installation_and_the_mac_is_not_blamed():
     wait_until(lambda: leaders() == {MAC, RAFT_LEADER})
     done = run(DIAGNOSE)
     blamed = {item["node"] for item in findings(done, "RAFT_ELECTS")}
-    # Three are only needed if Raft was found on all five voters.
+    # Three are only needed if Raft was found on all four managed voters. The Mac can't be checked, so it counts too.
     assert len(blamed) == 3 and blamed <= set(VOTERS), done.said[-8000:]
     assert not findings(done, "LEADER_ASTRAY") and done.report["after"]["nodes"][MAC]["findings"] == []
     (healers,) = findings(done, "REMOTE_HEALER")
@@ -299,7 +305,7 @@ def test_the_failover_is_not_rolled_back_while_the_mac_is_dead():
 
 def test_the_returned_mac_is_reported_and_only_changed_by_a_run_on_itself():
     start_mac()
-    containers.execute(MAC, "sh", "-c", 'echo "# stale" >>"$0" && touch -d yesterday "$0"', hosts_path(MAC))
+    on_mac("sh", "-c", 'echo "# stale" >>"$0" && touch -d yesterday "$0"', hosts_path(MAC))
 
     done = run(DIAGNOSE)
     assert [item["node"] for item in findings(done, "LEADER_UNMANAGED")] == [MAC], done.said[-8000:]

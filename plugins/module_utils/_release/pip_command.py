@@ -19,12 +19,16 @@ class UserPackages(t.NamedTuple):
 
 
 def install_argv(
-    python: str, installer: Installer, arguments: t.Sequence[str], user_packages: UserPackages | None = None
+    python: str,
+    installer: Installer,
+    arguments: t.Sequence[str],
+    user_packages: UserPackages | None = None,
+    for_root: bool = True,
 ) -> list[str]:
-    """Return a command for root that installs with these arguments of `pip install`, using an installer of the node.
+    """Return the command that installs with these arguments of `pip install`, using an installer of the node.
 
-    It installs as the owner of the environment, because root would leave files there that the owner can't replace.
-    With `user_packages`, it installs there instead.
+    A command `for_root` installs as the owner of the environment, because root would leave files there that the owner
+    can't replace. With `user_packages`, the command installs there instead.
     """
     pip = [python, "-m", "pip", "install", *arguments]
     # Without this variable, Debian 12 and others refuse to install packages for the system's Python.
@@ -43,5 +47,6 @@ def install_argv(
         argv = ["sh", "-c", f"{shlex.join([python, '-m', 'ensurepip'])} && {shlex.join(pip)}"]
     else:
         argv = ["python3", "-m", "pip", "--python", python, "install", *arguments]
-    as_user = ["runuser", "-u", user, "--"] if user and user != "root" else []
+    # Only root may use runuser, and macOS lacks it. For another user, pip falls back to that user's own folder.
+    as_user = ["runuser", "-u", user, "--"] if for_root and user and user != "root" else []
     return [*as_user, "env", *variables, *argv]

@@ -13,6 +13,7 @@ dependencies of extras) are skipped.
 from __future__ import annotations
 
 import json
+import os
 import pkgutil
 import platform
 import posixpath
@@ -202,10 +203,10 @@ def _install_command(
         # An older version there would hide one that is installed for the system.
         user_packages = pip_command.UserPackages(user_base, installed.owner_name(files, user_base))
     options = pytorch.pip_options(platform.machine(), machine.has_nvidia(files))
-    argv = pip_command.install_argv(
-        interpreter.executable, installed.installer(files, packages), [*options, *arguments], user_packages
-    )
-    # The user may have no access to root's working directory.
+    # Root runs this check on a node, and the operator on his Mac. The same user runs the command.
+    installer, for_root = installed.installer(files, packages), os.getuid() == 0
+    argv = pip_command.install_argv(interpreter.executable, installer, [*options, *arguments], user_packages, for_root)
+    # The owner may have no access to root's working directory.
     return f"cd / && {shlex.join(argv)}" if argv[0] == "runuser" else shlex.join(argv)
 
 

@@ -6,14 +6,14 @@
 import typing as t
 
 from .._base._command import Command
-from ._entry import DIAGNOSE, PING, SHOW_LOG, SHOW_VOLUMES, STABILIZE, Severity, node_command
+from ._entry import DIAGNOSE, PING, RESTART_NODE, SHOW_LOG, SHOW_VOLUMES, STABILIZE, Severity, node_command
 
 ObstacleName = t.Literal[
     "can_wait", "restart_is_futile", "change_failed", "cause_unknown", "no_torch_build", "unmanaged_stalls",
     "awaits_leader", "leader_stalled", "raft_needs_voters", "election_fails",
     "voter_replaced", "voters_not_installed", "voters_new",
     "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
-    "voters_unverified", "voters_slow", "voters_removed", "voters_lost",
+    "voters_unverified", "voters_slow", "voters_removed", "voters_lost", "mac_voter_stopped",
     "voters_beyond_limit", "voters_in_maintenance", "model_is_gone", "code_is_new", "service_holds_code",
     "iterations_fail", "iteration_rejected", "loop_without_gpu", "loop_volume", "set_is_incomplete",
     "training_due", "training_differs", "training_blocked", "training_failed", "training_rejected", "training_replaced",
@@ -202,6 +202,10 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "voters_slow": Obstacle("Reduce the load on <voters>, then check again.", DIAGNOSE, waits=True),
     "voters_removed": Obstacle("Bring <voters> back, and restore their entries in the hosts file.", DIAGNOSE),
     "voters_lost": Obstacle("Bring <voters> back.", PING),
+    "mac_voter_stopped": Obstacle(
+        "To start <voters> as the leader, run `<takeover>`. To start it without a change of leader, run this:",
+        RESTART_NODE,
+    ),
     "voters_beyond_limit": Obstacle(
         "Run without --limit: <voters> may merely be stopped, and a run can start them.", STABILIZE
     ),

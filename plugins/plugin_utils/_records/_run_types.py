@@ -280,11 +280,14 @@ class Handover(t.TypedDict):
 
 
 class MacHandover(t.TypedDict):
-    """The place of the controller's own restart in a change of leader that also changes nodes."""
+    """The place of the controller's own restart among the waves, if a change of leader or a quorum needs it there."""
 
     name: str
-    # The new leader, right after which the Mac steps down. Without one, the Mac restarts before all nodes.
+    # The node after whose wave the Mac restarts: the new leader, or else one of `awaited_voters`. Without one, the Mac
+    # restarts before all nodes.
     after: str | None
+    # The stopped voters that have to start before the Mac may stop to take over.
+    awaited_voters: list[str]
 
 
 class Housekeeping(t.TypedDict, total=False):
@@ -528,6 +531,11 @@ class RestartRecord(t.TypedDict):
 def former_leaders(run_plan: RunPlan) -> list[str]:
     """Return the leaders that step down right after the new one has taken over."""
     return run_plan["handover"]["former"] if "handover" in run_plan else []
+
+
+def voters_before_mac(run_plan: RunPlan) -> list[str]:
+    """Return the stopped voters that the run starts before the Mac restarts as the new leader."""
+    return run_plan["mac_handover"]["awaited_voters"] if "mac_handover" in run_plan else []
 
 
 def voters_needed(run_plan: RunPlan, name: str) -> int | None:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A recommendation, and the options that its command needs to do the right thing on the same cluster. Pure."""
 
+import re
 import typing as t
 
 from .._base import _text
@@ -14,6 +15,8 @@ from ._report import CLUSTER, FindingGroup
 
 # Like the variables of Ansible's connection, these say where the cluster is.
 _LOCATING_SETTINGS = ("p2p_hosts_file", "p2p_reports_directory")
+# Advice quotes the commands that come before or after its own, and the operator pastes those too.
+_QUOTED_COMMAND = re.compile(r"(?<=`)ansible(?:-playbook)? [^`]+(?=`)")
 
 
 class NextStep(t.NamedTuple):
@@ -46,7 +49,8 @@ def for_run(step: NextStep, report: Report) -> NextStep:
         step = NextStep(f"{step.why.rstrip('.:')}. Until that is done, another run has the same result.")
     elif step.continues:
         step = step._replace(why=with_secrets(step.why, run.get("secret_options", ())))
-    why = _request.respelled(step.why, run.get("playbook_folder"))
+    why = _QUOTED_COMMAND.sub(lambda quoted: _with_locating_options(quoted[0], run), step.why)
+    why = _request.respelled(why, run.get("playbook_folder"))
     return step._replace(why=why, command=for_same_cluster(step.command, run))
 
 
@@ -73,13 +77,22 @@ def for_same_cluster(command: Command, run: ReportedRun) -> Command:
     if not command.uses_inventory:
         return command
     own = dict(command.request.variables) if isinstance(command, PlaybookCommand) else {}
-    missing = [
+    line = _request.respelled(command, run.get("playbook_folder"))
+    return Command(" ".join([line, *_locating_options(run, own)]), command.effect)
+
+
+def _locating_options(run: ReportedRun, own_variables: t.Container[str] = ()) -> list[str]:
+    """Return the run's options that say where the cluster is, without the variables that a command has already."""
+    options = [
         option(name, value)
         for name, value in _request.of(run).variables
-        if (name.startswith("ansible_") or name in _LOCATING_SETTINGS) and name not in own
+        if (name.startswith("ansible_") or name in _LOCATING_SETTINGS) and name not in own_variables
     ]
-    line = _request.respelled(command, run.get("playbook_folder"))
-    return Command(" ".join([line, *missing, run.get("given", "")]).strip(), command.effect)
+    return list(filter(None, [*options, run.get("given")]))
+
+
+def _with_locating_options(line: str, run: ReportedRun) -> str:
+    return " ".join([line, *(text for text in _locating_options(run) if text not in line)])
 
 
 def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:

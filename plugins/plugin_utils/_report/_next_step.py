@@ -32,8 +32,10 @@ def next_step(report: Report) -> NextStep:
     """Return the next step. Its command has this run's inventory and variables, so it targets the same cluster."""
     end = RunEnd(report)
     steps = (*_FIRST, *(_AFTER_SUCCESS if report["reached"] else _AFTER_PROBLEMS))
-    step = next(step for step in steps if step.applies(end))
-    return _advice.for_run(step.advice(end), report)
+    advice = next(step for step in steps if step.applies(end)).advice(end)
+    if absent_voters := end.voters_before(advice):
+        advice = for_group(absent_voters)
+    return _advice.for_run(advice, report)
 
 
 def _about(find: t.Callable[[RunEnd], FindingGroup | None]) -> Step:
@@ -169,6 +171,7 @@ _UNFINISHED = (
         lambda end: end.skipped and end.skipped == end.remaining("maintenance"),
         lambda end: end.again(f"End the maintenance of {_names(end.skipped)}, then finish the request", waits=True),
     ),
+    _about(lambda end: end.awaited_voters),
     Step(
         lambda end: end.skipped,
         lambda end: end.again(f"Resolve the reason for {_names(end.skipped)}, then finish the request", waits=True),

@@ -14,7 +14,7 @@ import typing as t
 from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
-from .._findings._catalogue import Trait
+from .._findings._catalogue import Code, Trait
 from .._records._types import (
     ClusterSnapshot,
     EarlierReport,
@@ -34,6 +34,8 @@ AUDIT_FORMAT = 1
 STATUS_FILE = "status.txt"
 CHECK_REPORT_FILES = {"report.html", "report.json", "report.md", STATUS_FILE}
 # Reports before 1.6.0 lack `run.written`. There, a change that starts like this has written or staged a node's files.
+# The repairs of these clear a lock or change the checkout, and so do not depend on the managed files.
+_REPAIRED_FOR_GOOD: tuple[Code, ...] = ("STALE_LOCK", "NO_ORCHESTRATOR", "NO_WORK")
 _WROTE_FILES = ("wrote generation", "staged generation")
 
 
@@ -123,8 +125,8 @@ class ChangingRun(t.TypedDict):
     reverted: list[str]
     # For a rollback, the run that it undid. It is empty if that is unknown.
     undoes: str
-    # The nodes and the summaries of the faults that its new files were to fix.
-    repairs: list[tuple[str, str]]
+    # The faults that its new files were to fix.
+    repairs: list[ReportedFinding]
     # For an update that did not also change the leader or the members: its commit. Otherwise it is empty.
     commit: str
     # The abbreviated commit that each node ran before.
@@ -153,7 +155,7 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
             "reverted": [name for name in info.get("written", written) if name not in nodes],
             "undoes": info.get("undoes", ""),
             "repairs": [
-                (str(finding["node"]), finding["summary"])
+                finding
                 for finding in (report.get("before") or {}).get("findings") or ()
                 if finding["node"] in nodes and _returns_without_files(finding)
             ],
@@ -183,8 +185,8 @@ def commits_in(snapshot: ClusterSnapshot | None) -> dict[str, str]:
 
 
 def _returns_without_files(finding: ReportedFinding) -> bool:
-    """Return whether only the managed files keep a finding away. A stale lock, once cleared, is gone."""
-    is_fault = finding["severity"] != "info" and finding["code"] not in {"STALE_LOCK", *Trait.DRIFT.codes}
+    """Return whether only the managed files keep a finding away."""
+    is_fault = finding["severity"] != "info" and finding["code"] not in {*_REPAIRED_FOR_GOOD, *Trait.DRIFT.codes}
     return is_fault and finding.get("repair") == "configure"
 
 

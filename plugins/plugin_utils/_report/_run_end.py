@@ -8,6 +8,7 @@ import typing as t
 from .._base import _command, _providers
 from .._base._command import PlaybookCommand
 from .._base._request import Playbook, Request
+from .._facts._facts import UPSTREAM_MIN_VOTERS
 from .._findings._catalogue import SEVERE, prevents_joining
 from .._records._types import OpenTask, RemainingReason, Report
 from . import _advice, _causes, _open_tasks, _request, _result, _verdict
@@ -186,6 +187,21 @@ class RunEnd:
             return unreachable or findings.cause_behind("CONTROLLER_OFFLINE")
         # A voter that can't be reached may keep the others from restarting.
         return unreachable if self.run.get("refused") and findings.of_code("QUORUM_UNKNOWN") else None
+
+    @property
+    def awaited_voters(self) -> FindingGroup | None:
+        """The finding about the absent voters, if a task has skipped another voter, which can't stop without them."""
+        skips_voter = any(self.after["nodes"][name].get("voter") for name in self.skipped)
+        return self.findings.cause_behind("QUORUM_AT_RISK") if skips_voter else None
+
+    def voters_before(self, step: NextStep) -> FindingGroup | None:
+        """Return the finding about the absent voters, if the guard would refuse the restarts that a step asks for."""
+        if not (isinstance(step.command, PlaybookCommand) and step.command.request.traits.renews_processes):
+            return None
+        nodes = [self.after["nodes"].get(name) for name in step.command.request.nodes]
+        only_stops_voters = bool(nodes) and all(node and node.get("voter") and node["connected"] for node in nodes)
+        has_no_spare = self.after["quorum"]["alive"] <= UPSTREAM_MIN_VOTERS
+        return self.findings.cause_behind("QUORUM_AT_RISK") if only_stops_voters and has_no_spare else None
 
     @property
     def worst_finding(self) -> FindingGroup | None:

@@ -38,19 +38,37 @@ def mark(directory: str, playbook: str, pid: int) -> None:
         files.write(os.path.join(directory, f"{PREFIX}{pid}.json"), json.dumps(record).encode())
 
 
-def age_of_running(directory: str, playbooks: t.Container[str]) -> float | None:
-    """Return for how many seconds one of these playbooks has been running, or None if none is."""
-    ages = []
-    for path in pathlib.Path(directory).glob(f"{PREFIX}*.json"):
+class _RunningPlaybook(t.NamedTuple):
+    name: str
+    started: float
+    pid: int
+
+
+def _running(directory: str) -> list[_RunningPlaybook]:
+    playbooks = []
+    for path in sorted(pathlib.Path(directory).glob(f"{PREFIX}*.json")):
         with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
             record = json.loads(path.read_bytes())
-            if record["playbook"] in playbooks and record["process"] == process_identity(record["pid"]):
-                ages.append(time.time() - record["started"])
-    return max(ages, default=None)
+            if record["process"] == process_identity(record["pid"]):
+                playbooks.append(_RunningPlaybook(str(record["playbook"]), float(record["started"]), record["pid"]))
+    return playbooks
 
 
-def describe(directory: str, own_pid: int, *, forget: bool) -> list[str]:
-    """Describe the other runs without a report, and remove this run's own file.
+def age_of_running(directory: str, playbooks: t.Container[str]) -> float | None:
+    """Return for how many seconds one of these playbooks has been running, or None if none is."""
+    return max((time.time() - run.started for run in _running(directory) if run.name in playbooks), default=None)
+
+
+def describe_running(directory: str, own_pid: int) -> str | None:
+    """Describe another run that may still change the cluster, if there is one. It need not hold a lease."""
+    for run in _running(directory):
+        if run.pid != own_pid:
+            return f"the {run.name} of {_last_day.clock(run.started, time.time())} (PID {run.pid})"
+    return None
+
+
+def describe(directory: str, own_pid: int, *, forget: bool, continues: bool = False) -> list[str]:
+    """Describe the other runs without a report, and remove this run's own file unless the run `continues`.
 
     With `forget`, the runs that have ended are not described again. A check must leave them to the next repair.
     """
@@ -67,6 +85,6 @@ def describe(directory: str, own_pid: int, *, forget: bool) -> list[str]:
             elif record["pid"] != own_pid:
                 sentences.append(f"{run} is still running (PID {record['pid']}).")
             is_obsolete = forget or now - record["started"] > _record.KEPT_SECONDS
-            if record["pid"] == own_pid or (is_obsolete and not is_running):
+            if (record["pid"] == own_pid and not continues) or (is_obsolete and not is_running):
                 path.unlink()
     return sentences

@@ -175,16 +175,17 @@ def replaced(replacements):
 
 
 class Cluster:
-    """Three voters, a worker, and a Mac that the collection does not manage."""
+    """Three voters, a worker, and a Mac that the collection does not manage. The Mac may be one of the voters."""
 
     EPOCH = 1769310000
 
-    def __init__(self, leader, by_hand, earlier=False, is_prepared=False):
+    def __init__(self, leader, by_hand, earlier=False, is_prepared=False, mac_votes=False):
         """`leader` is the preferred leader. The nodes in `by_hand` have no unit, and a person has started them.
 
         The nodes run today's RingRift with its work switched on, or the `earlier` one. Today's always has a token and
         Tailscale, and the earlier one only if it `is_prepared` for the update.
         """
+        self.voters = (*VOTERS[:-1], MAC) if mac_votes else VOTERS
         self.is_earlier, self.is_prepared = earlier, is_prepared or not earlier
         self.variables = {} if earlier else dict.fromkeys(launch.WORK_SWITCHES, "true")
         if self.is_prepared:
@@ -195,6 +196,8 @@ class Cluster:
         self.pids = itertools.count(procfs.PID_LIMIT + 1)
         # The machine whose code runs now, and the program on it if it is not a module.
         self.current = self.program = None
+        # The lowest number of voters that were up at a time, since a test has last set this.
+        self.fewest_voters = 0
         self.starts, self.heartbeats, self.machines = [], {}, {}
         # All trainings and gauntlets that orchestrators have claimed.
         self.items = []
@@ -214,9 +217,11 @@ class Cluster:
         mac = f"  {MAC}:\n    ssh_host: {healthy.address(len(NODES))}\n"
         self.hosts_file = self.folder / "distributed_hosts.yaml"
         hosts = (
-            healthy.hosts_file(len(NODES), len({*VOTERS} - {MAC})).replace("gpu_", "cpu_").replace("RTX 4090", "none")
+            healthy.hosts_file(len(NODES), len({*self.voters} - {MAC}))
+            .replace("gpu_", "cpu_")
+            .replace("RTX 4090", "none")
         )
-        if MAC in VOTERS:
+        if MAC in self.voters:
             mac += "    p2p_voter: true\n"
         hosts += mac
         if self.is_prepared:
@@ -231,7 +236,7 @@ class Cluster:
             self.sleep(600)
 
     def _install(self, name, is_by_hand, leads):
-        peers = ",".join(address for address, other in ADDRESSES.items() if other in VOTERS)
+        peers = ",".join(address for address, other in ADDRESSES.items() if other in self.voters)
         peers = peers.replace(PUBLIC_PREFIX, TAILSCALE_PREFIX) if self.is_prepared else peers
         argv = [PYTHON, "scripts/p2p_orchestrator.py", "--node-id", name, "--port", "8770", "--peers", peers]
         variables = {**self.variables, **({"RINGRIFT_IS_COORDINATOR": "true"} if leads else {})}
@@ -327,6 +332,10 @@ class Cluster:
         forced = [name for name in NODES if self.machines[name].is_forced]
         return [name for name in [*forced, *[MAC] * self.mac_leads] if self.responds(name)]
 
+    def count_voters(self):
+        """Return how many voters are up."""
+        return sum(self.responds(name) for name in self.voters if name in (*self.machines, MAC))
+
     def jobs(self, machine):
         return [process for process in machine.processes.values() if isinstance(process, Job)]
 
@@ -352,6 +361,7 @@ class Cluster:
             return
         self.now = moment
         self.heartbeats.update((name, moment) for name in (*self.machines, MAC) if self.responds(name))
+        self.fewest_voters = min(self.fewest_voters, self.count_voters())
         self.last_leader = next(iter(self.leaders()), self.last_leader)
         if moment >= self.next_gossip:
             self.next_gossip = moment + 30
@@ -438,7 +448,7 @@ class Cluster:
         body = {"node_id": name, "role": "leader" if name in leaders else "follower", "leader_id": leader}
         if path == "/status":
             peers = {other: {"last_heartbeat": moment} for other, moment in self.heartbeats.items() if other != name}
-            body.update(peers=peers, voter_node_ids=list(VOTERS), forced_leader_override=name in leaders)
+            body.update(peers=peers, voter_node_ids=list(self.voters), forced_leader_override=name in leaders)
             if name == MAC:
                 with self.confined_to(None):
                     body["config_version"] = {"timestamp": self.hosts_file.stat().st_mtime}

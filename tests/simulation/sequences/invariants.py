@@ -9,13 +9,7 @@ import contextlib
 import re
 
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import trainings
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import (
-    BAD_COMMIT,
-    HOSTS_FILE,
-    MAC,
-    NODES,
-    VOTERS,
-)
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, HOSTS_FILE, MAC, NODES
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import UsersJob
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 
@@ -155,7 +149,7 @@ class Invariants:
 
         new = cluster.starts[before.start_count :]
         affected = {process.machine.name for process in new if process.commit.startswith(BAD_COMMIT)}
-        voters = {name for name in affected & stable & set(VOTERS) if before.orchestrators[name]}
+        voters = {name for name in affected & stable & set(cluster.voters) if before.orchestrators[name]}
         require(len(voters) <= 1, "soak", f"the running voters {sorted(voters)} got a commit that does not stay up")
 
         is_done = run.report is not None and run.report["result"]["status"] == "done"
@@ -213,7 +207,7 @@ class Invariants:
         """Check that each worker that a finished task has changed has the leader's version text, and so gets work."""
         cluster, leaders = self.cluster, self.cluster.leaders()
         text = cluster.version_of(leaders[0]) if len(leaders) == 1 and not cluster.is_earlier else None
-        for name in stable.intersection(before.started()).difference(VOTERS, leaders) if text else ():
+        for name in stable.intersection(before.started()).difference(self.cluster.voters, leaders) if text else ():
             own = cluster.version_of(name)
             if own in (None, text):
                 continue

@@ -1,12 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Mac of a simulated cluster, as the controller. Its files are real; launchd, `ps` and git are not."""
+"""The Mac of a simulated cluster, as the controller. Its files are real; launchd, `ps`, git and its user are not."""
 
 from __future__ import annotations
 
 import os
 import plistlib
+import pwd
 import shutil
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
@@ -25,6 +26,8 @@ from ansible_collections.ringrift.p2p.tests.support import healthy
 
 ARGUMENTS = ["/usr/bin/python3", "scripts/p2p_orchestrator.py", "--node-id", MAC]
 STOP_SECONDS = 8
+# The operator is not root. Any system has this user.
+USER_ID = pwd.getpwnam("nobody").pw_uid
 
 
 class Mac:
@@ -103,8 +106,9 @@ class Mac:
         return _local_mac.Checkout(folder, self.head, *branches, self.has_edits, position, *history)
 
     def replacements(self):
-        expand = os.path.expanduser
+        expand, getuid = os.path.expanduser, os.getuid
         return [
+            (os, "getuid", lambda: getuid() if self.cluster.current else USER_ID),
             (os.path, "expanduser", lambda path: str(self.home) if path == "~" else expand(path)),
             (_launchd.Service, "status", lambda _service: self._status()),
             (_launchd.Service, "enable", lambda _service: None),

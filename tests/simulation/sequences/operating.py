@@ -47,10 +47,8 @@ def at_work(leader=simulated.MAC, workers=2, by_hand=(), mac_votes=False, **vers
     names = tuple(f"{healthy.PROVIDERS[number % 4]}-{number}" for number in range(3 + workers))
     addresses = {f"{healthy.address(number)}:8770": name for number, name in enumerate((*names, simulated.MAC))}
     sizes = [(simulated, "NODES", names), (controller, "NODES", names), (simulated, "ADDRESSES", addresses)]
-    if mac_votes:
-        sizes.append((simulated, "VOTERS", (*names[:2], simulated.MAC)))
     with simulated.replaced(sizes):
-        cluster = simulated.Cluster(leader, set(by_hand), **version)
+        cluster = simulated.Cluster(leader, set(by_hand), mac_votes=mac_votes, **version)
         journal = [
             (simulated.keeper, "run_in_child", lambda _purpose, work: work()),
             (simulated.keeper, "log_tail", lambda _pid: cluster.current.service.log[-20:]),
@@ -136,6 +134,8 @@ class Operator:
         seen = []
         for _step in range(MAX_STEPS):
             command = run.report["next"]["command"] or ""
+            is_vague = run.report["next"]["why"].startswith("Resolve the reason")
+            assert command or not is_vague, f"`next` has no step:\n{self.transcript()}"
             if not command.startswith("ansible-playbook") or "<" in command or "schedule" in command:
                 return run
             state = (command, self.commits(), self.processes())

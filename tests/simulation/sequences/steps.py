@@ -80,10 +80,11 @@ class Sequences(RuleBasedStateMachine):
         by_hand=st.sets(nodes),
         protected=st.booleans(),
         mac_gossips=st.booleans(),
+        mac_votes=st.booleans(),
         earlier=sometimes(st.just(True), False),
     )
-    def begin(self, leader, by_hand, protected, mac_gossips=False, earlier=False):
-        self.cluster = simulated.Cluster(leader, by_hand, earlier)
+    def begin(self, leader, by_hand, protected, mac_gossips=False, earlier=False, mac_votes=False):
+        self.cluster = simulated.Cluster(leader, by_hand, earlier, mac_votes=mac_votes)
         self.cluster.mac_gossips, self.by_hand = mac_gossips, by_hand
         self.checks = Invariants(self.cluster)
         played["sequences"] += 1

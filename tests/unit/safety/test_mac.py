@@ -25,7 +25,7 @@ RESTART, UPDATE = f"{PLAY}restart.yml -l {MAC}", f"{PLAY}update.yml"
 
 @pytest.fixture
 def operator(request):
-    with simulation.at_work(**getattr(request, "param", {})) as operator:
+    with simulation.at_work(**{"mac_votes": True, **getattr(request, "param", {})}) as operator:
         yield operator
 
 

@@ -25,7 +25,7 @@ commands = pytest.mark.parametrize("command", [RESTART, STABILIZE])
 
 @pytest.fixture
 def operator():
-    with simulation.at_work() as operator:
+    with simulation.at_work(mac_votes=True) as operator:
         yield operator
 
 

@@ -23,6 +23,7 @@ from ..._findings._catalogue import Cause, Trait
 from ..._findings._findings import Finding
 from ..._hosts_file._types import Cluster
 from ..._topology import _voter_change
+from .. import _mac_commands
 from .._view import ClusterView, NodeView, for_each_node
 from . import _stuck_voters
 
@@ -170,6 +171,11 @@ def _with_remedy(finding: Finding, absent: AbsentVoters, usable: t.Sequence[str]
         removal = removal_command(dropped, usable, view.voters)
         return _findings.with_command(_findings.with_hint(advised, "only_if_gone"), removal)
 
+    # Only a Mac that is the controller has a local log.
+    for name, log in view.context.local_logs.items():
+        if name in absent[Absence.SILENT] and not log.is_running:
+            names = {"voters": name, "takeover": _mac_commands.set_leader(name, name)}
+            return _findings.with_obstacle(finding, "mac_voter_stopped", names, _mac_commands.restart(name))
     accounted_for = {*view.state["quorum"]["alive_ids"], *(view.context.scope or view.members)}
     beyond_limit = [name for name in view.voters if name not in accounted_for and view.is_managed(name)]
     if beyond_limit:

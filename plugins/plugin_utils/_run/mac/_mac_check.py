@@ -97,7 +97,9 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
             is_needed = request.only_repairs and name in survey.leaders and has_new_workers
             is_needed = is_needed or name in required
             if name in request.named or state.request.traits.updates or survey.mac_move or is_needed:
-                states[name] = _mac_plan.obstacle(f"it could not be checked: {exc}")
+                states[name] = _mac_plan.obstacle(
+                    f"it could not be checked: {exc}", f"Correct this on {name} first: {exc}"
+                )
     return _mac_plan.with_macs(run_plan, _mac_plan.plan(request, states, survey, run_plan, earlier), request, survey)
 
 

@@ -110,9 +110,9 @@ def turn(state: RunState, has_failures: bool) -> MacTurn:
 
 
 def handover_turn(state: RunState) -> MacTurn:
-    """Return the Mac that restarts for a change of leader now. It only steps down once the new leader has started."""
-    name, successor = state.plan["mac_handover"]["name"], state.plan["mac_handover"]["after"]
-    if successor and _waves.stop_reason(state):
+    """Return the Mac that restarts among the waves now. It only stops if the nodes that it awaits have started."""
+    name = state.plan["mac_handover"]["name"]
+    if state.plan["mac_handover"]["after"] and _waves.stop_reason(state):
         return {}
     return {"name": name, "plan": state.plan["macs"][name], "reads_hosts_file": False}
 

@@ -21,7 +21,7 @@ from ..._facts import _facts, _features, _version_text
 from ..._findings import _catalogue
 from ..._records._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..._report import _job_text, _request
-from ..plan import _commits, _job_risks, _run_plan
+from ..plan import _commits, _job_risks, _run_plan, _work_limits
 from ..plan._survey import Survey
 from ..request import _inputs
 from ._local_mac import DEFAULT_BRANCH, Checkout, LocalMac
@@ -129,9 +129,8 @@ def without_agent(name: str, reason: str) -> MacObstacle:
     return obstacle(reason, advice, _catalogue.SETUP)
 
 
-def obstacle(detail: str, advice: str = "", command: Command = NO_COMMAND) -> MacObstacle:
+def obstacle(detail: str, advice: str, command: Command = NO_COMMAND) -> MacObstacle:
     """Return an obstacle. Without a command, the advice is about the run's own request."""
-    advice = advice or "Resolve the reason above, then run this again"
     step = required_step(advice, command) if command else step_before_repeat(advice)
     return {"reason": "skipped", "detail": detail, "step": step}
 
@@ -299,10 +298,16 @@ class _Decision:
         if name in survey.in_maintenance or survey.cluster["hosts"][name]["maintenance"]:
             return {**obstacle("it is in maintenance", f"End the maintenance of {name} first"), "reason": "maintenance"}
         if not survey.reached:
-            return obstacle("no node could be checked, so its role in the cluster is unknown")
+            return obstacle(
+                "no node could be checked, so its role in the cluster is unknown",
+                "Find out why the nodes don't respond",
+                _catalogue.DIAGNOSE,
+            )
         if mac.strays:
-            pids = ", ".join(map(str, mac.strays))
-            return obstacle(f"an orchestrator that its agent has not started runs there (PID {pids}). Stop that one")
+            pids = list(map(str, mac.strays))
+            detail = f"an orchestrator that its agent has not started runs there (PID {', '.join(pids)})"
+            advice = "Stop that orchestrator with this command, and then repeat the run"
+            return obstacle(detail, advice, Command(shlex.join(["kill", *pids]), "changes"))
         return (
             self._unrequested_obstacle(mac)
             or self._code_obstacle(mac)
@@ -330,7 +335,7 @@ class _Decision:
         if not self.request.traits.updates:
             return None
         if not (self.commit and mac.checkout):
-            return obstacle("the nodes' commit is unknown")
+            return obstacle("the nodes' commit is unknown", "Update the nodes first", _catalogue.UPDATE_ALL)
         update = _catalogue.UPDATE_ALL.with_variables(orchestrator_revision=self.request.typed_commit)
         if self.request.is_alone and self.request.typed_commit not in (None, self.commit):
             return obstacle("it only gets the commit that the nodes run", "Update the nodes first", update)
@@ -342,8 +347,10 @@ class _Decision:
         found = checkout_obstacle(self.name, mac.checkout, self.commit, retry, needs_version and self._leads())
         if mac.needs:
             details = ". ".join([*mac.needs, *([found["detail"]] if found else [])])
-            found = obstacle(details, "Install the packages, then run this again", Command(mac.install, "changes"))
-            found = found if mac.install else obstacle(details)
+            if mac.install:
+                found = obstacle(details, "Install the packages, then run this again", Command(mac.install, "changes"))
+            else:
+                found = obstacle(details, ". ".join(f"On {self.name}, {need}" for need in mac.needs))
         if found and needs_version:
             return found
         # The updated workers would be idle while the leader waits for those that are busy.
@@ -354,20 +361,23 @@ class _Decision:
             return {"reason": "held", "detail": f"it goes last, after {_text.join_names(waiting, 3)}", "step": None}
         is_tried = self.commit in _commits.running(self.survey).values() or not self.earlier and self.run_plan["waves"]
         if not is_tried:
-            return {**obstacle("no node runs the commit yet"), "step": None}
+            return {"reason": "skipped", "detail": "no node runs the commit yet", "step": None}
         return found
 
     def _role_obstacle(self) -> MacObstacle | None:
         """Return why the Mac's role would add a leader to another one, or leave none."""
         name, leader, survey = self.name, self.leader, self.survey
         if survey.older_file and self.source["node"] is None:
-            return obstacle("the nodes have a newer hosts file (HOSTS_FILE_OLDER), so its role is unknown")
+            detail = "the nodes have a newer hosts file (HOSTS_FILE_OLDER), so its role is unknown"
+            return obstacle(
+                detail, "Check the cluster, which prints the command that fetches that file", _catalogue.DIAGNOSE
+            )
         if not (self.hands_over and leader):
             return None
         if leader != name and self.request.is_alone and not (leader in survey.changeable and leader in survey.working):
-            return obstacle(
-                f"it would stop leading, but {leader} can't take over now. Repair it, or choose another node"
-            )
+            detail = f"it would stop leading, but {leader} can't take over now"
+            advice = f"Choose another leader, or repair {leader} with this command and then repeat the run"
+            return obstacle(detail, advice, _catalogue.STABILIZE.limited_to(leader))
         if self.moves:
             return None
         effect = f"it would lead beside {self.hands_over}" if leader == name else "the cluster would have no leader"
@@ -376,11 +386,23 @@ class _Decision:
 
     def _voter_obstacle(self) -> MacObstacle | None:
         voters, alive = self.survey.voters, self.run_plan["before"]["state"]["quorum"]["alive_ids"]
-        started = () if self.earlier else self.run_plan["before"]["work"]["down"]
+        started = () if self.earlier else _started_before_mac(self.run_plan)
         needed = voters_needed(self.run_plan, self.name)
         if self.name not in voters or guard.has_enough_voters(self.name, [*alive, *started], [voters], needed):
             return None
-        return obstacle("it is a voter, and too few other voters are up")
+        step = _work_limits.step_for_voters(self.survey, [self.name, *alive, *started])
+        return {"reason": "skipped", "detail": "it is a voter, and too few other voters are up", "step": step}
+
+
+def _started_before_mac(run_plan: RunPlan) -> list[str]:
+    """Return the stopped nodes that the run starts before the Mac's turn."""
+    started: list[str] = []
+    handover = run_plan.get("mac_handover")
+    for wave in run_plan["waves"] if handover is None or handover["after"] else ():
+        started += [name for name in wave if name in run_plan["before"]["work"]["down"]]
+        if handover and handover["after"] in wave:
+            break
+    return started
 
 
 def _clusters_hosts_file(survey: Survey) -> tuple[HostsSource, str | None]:
@@ -401,6 +423,20 @@ def _clusters_hosts_file(survey: Survey) -> tuple[HostsSource, str | None]:
 def due(run_plan: RunPlan) -> str | None:
     """Return the Mac that the run restarts."""
     return next((name for name, mac in run_plan.get("macs", {}).items() if mac["reason"] and not mac["obstacle"]), None)
+
+
+def awaited_by_voters(run_plan: RunPlan) -> str | None:
+    """Return the stopped Mac that has to go first instead of last, because it votes, and other voters are skipped.
+
+    The Mac still goes last if it needs what the nodes get in this run: their code, or their hosts file.
+    """
+    name = due(run_plan)
+    if name is None or "mac_handover" in run_plan or name not in run_plan["voters"]:
+        return None
+    mac = run_plan["macs"][name]
+    follows_nodes = mac["commit"] or mac["hosts_source"]["node"] or run_plan["changes_workers"]
+    skips_voters = not run_plan["refused"].keys().isdisjoint(run_plan["voters"])
+    return name if mac["pid"] is None and skips_voters and not follows_nodes else None
 
 
 def with_macs(run_plan: RunPlan, macs: dict[str, MacPlan], request: MacRequest, survey: Survey) -> RunPlan:

@@ -5,9 +5,11 @@
 
 import typing as t
 
-from ..._base._command import required_step
+from ..._base import _text
+from ..._base._command import RequiredStep, required_step, step_before_repeat
 from ..._base._settings import Settings
 from ..._diagnosis._types import summarize
+from ..._findings import _catalogue
 from ..._records._run_types import OptionalPart, RunPlan
 from ..request import _tags
 from . import (
@@ -23,7 +25,7 @@ from . import (
     _update_check,
     _work_limits,
 )
-from ._desired_cluster import desired_cluster
+from ._desired_cluster import DesiredCluster, desired_cluster
 from ._desired_nodes import SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
 
@@ -64,7 +66,7 @@ def evaluate(
     if not (run_plan.get("refusals") and (inputs.request.gone or inputs.request.leader)):
         return run_plan
     # The edit of the hosts file was refused, so the report must show the cluster as it is.
-    without_edits = inputs._replace(request=inputs.request._replace(gone=(), leader=""))
+    without_edits = inputs._replace(request=inputs.request._replace(gone=(), leader=""), controller_mac=None)
     unedited = survey(text, source, settings, scope, without_edits)
     actual = _plan_run(unedited, settings_of)
     return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
@@ -105,8 +107,7 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     unsafe = [] if facts.refusals else _work_limits.leader_refusals(chosen.effects, facts, chosen.nodes, chosen.skipped)
     advised = (refusal for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)
     steps = (required_step(refusal.advice, refusal.command) for refusal in advised)
-    # Without a leader, the finding about that outage has the better advice.
-    fallback = required_step("Resolve the reason above, then repeat the run") if unsafe and facts.leaders else None
+    fallback = _step_after_refusal(facts, desired, chosen) if unsafe else None
     # An outage has the more urgent step.
     trial_step = None if run_plan["is_degraded"] else chosen.trial.step
     run_plan["required_step"] = next(steps, fallback or trial_step)
@@ -126,6 +127,28 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     # What a new cluster lacks also explains why no leader can be chosen.
     refusals = obstacles or refusals
     return refused(run_plan, refusals) if refusals else run_plan
+
+
+def _step_after_refusal(facts: Survey, desired: DesiredCluster, chosen: _chosen_work.ChosenWork) -> RequiredStep | None:
+    """Return the step for a refused change of leader whose reasons have no advice of their own."""
+    changing = sorted({*facts.leaders, *filter(None, [chosen.effects.leader])})
+    skipped = [name for name in changing if name in chosen.skipped]
+    if _work_limits.needed_voters(skipped, chosen.work.restart, facts, desired, chosen.diagnosis):
+        return _work_limits.step_for_voters(facts, chosen.diagnosis["state"]["quorum"]["alive_ids"])
+    if not facts.leaders:
+        # The finding about that outage has the better advice.
+        return None
+    if step := _work_limits.step_for_unavailable(changing, facts):
+        return step
+    former = facts.leaders & chosen.effects.stepping_down & chosen.nodes.keys()
+    if busy := _work_limits.blocking_jobs(former, former, facts, chosen.nodes):
+        advice = f"Wait for the jobs on {_text.join_names(sorted(busy))}, or give them up with -e p2p_busy=restart"
+        return step_before_repeat(advice)
+    leaders = _text.join_names(sorted(facts.leaders))
+    return required_step(
+        f"Keep {leaders} as the leader, or repeat the run with another one. This command shows the state of each node",
+        _catalogue.DIAGNOSE,
+    )
 
 
 def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:

@@ -162,6 +162,15 @@ def without_other_clusters(
     return runs
 
 
+def runs_since_original_files(
+    name: str, preview: ConfigResult, past_runs: t.Sequence[ChangingRun]
+) -> list[ChangingRun]:
+    """Return the runs that have changed a node, oldest first, without those that it has undone since."""
+    oldest, _newest = preview.get("runs") or ("", "")
+    first = _run_at(oldest, past_runs) or oldest
+    return [run for run in reversed(past_runs) if name in run["nodes"] and run["id"] >= first and not run["rollback"]]
+
+
 def with_repairs_apart(past_runs: t.Sequence[ChangingRun]) -> list[ChangingRun]:
     """List an update's corrections of the hosts file as a run just before it, as nodes do with their files."""
     runs = []
@@ -169,7 +178,7 @@ def with_repairs_apart(past_runs: t.Sequence[ChangingRun]) -> list[ChangingRun]:
         if not run["commit"]:
             runs.append(run)
             continue
-        runs.append(ChangingRun({**run, "hosts_file": None, "repairs": []}))
+        runs.append(ChangingRun({**run, "hosts_file": None}))
         if run["hosts_file"]:
             runs.append(ChangingRun({**run, "id": run["id"][:-1], "nodes": [], "commit": "", "kind": _REPAIR}))
     return runs

@@ -5,6 +5,7 @@
 
 import typing as t
 
+from ....module_utils._cluster import guard
 from ....module_utils._node.records import empty_record
 from ....module_utils._ringrift.launch import RAFT_VARIABLE
 from ..._base import _providers
@@ -16,7 +17,17 @@ from ..._diagnosis import _cluster_state
 from ..._diagnosis._types import Diagnosis, no_work, summarize
 from ..._facts import _facts, _failure_detector, _status, _version_text, _work_switches
 from ..._findings._catalogue import Trait
-from ..._records._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
+from ..._records._run_types import (
+    HostsFilePart,
+    JobsPart,
+    MacHandover,
+    OptionalPart,
+    RequiredPart,
+    RunPlan,
+    VotersPart,
+    WorkPart,
+    voters_before_mac,
+)
 from ..._records._types import SavedPlan
 from ..._topology import _raft, _wave_order
 from ..check import _vanished
@@ -105,7 +116,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
     if branch:
         run_plan["branch"] = branch
     run_plan = _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
-    return _with_mac_handover(run_plan, survey, chosen)
+    return _with_deferred_leader(_with_mac_handover(run_plan, survey, chosen), survey)
 
 
 def _requested_updates(chosen: ChosenWork) -> dict[str, CodeUpdate]:
@@ -292,26 +303,44 @@ def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> Run
 
 def _with_mac_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
     """Place the Mac's restart among the nodes' work. The new leader goes first, and the former one follows it."""
-    move = survey.mac_move
-    if not (move and run_plan["act"]):
+    name = survey.mac_move.name if survey.mac_move else survey.first_mac
+    if not (name and run_plan["act"]):
         return run_plan
-    after = run_plan["successor"] if "handover" in run_plan else None
-    run_plan = {**run_plan, "mac_handover": {"name": move.name, "after": after}, "lease": True}
+    handover = MacHandover(name=name, after=None, awaited_voters=[])
+    run_plan = {**run_plan, "mac_handover": handover, "lease": True}
+    if not survey.first_mac:
+        handover["after"] = run_plan["successor"] if "handover" in run_plan else None
+    if not (survey.mac_move and survey.mac_move.takes_over):
+        return run_plan
     former = sorted(chosen.effects.stepping_down & survey.leaders)
-    if not (move.takes_over and former):
-        return run_plan
-    # The guard may need the voters that are down.
+    others = list(filter(None, ([node for node in wave if node not in former] for wave in run_plan["waves"])))
+    # The stops of the Mac and of the former leaders may need the voters that are down.
     down = set(chosen.diagnosis["work"]["down"]).intersection(survey.voters)
-    others = list(filter(None, ([name for name in wave if name not in former] for wave in run_plan["waves"])))
-    first = 1 if others and down.intersection(others[0]) else 0
-    waves = [*others[:first], *([name] for name in former), *others[first:]]
+    started = [node for node in others[0] if node in down] if others else []
+    alive = chosen.diagnosis["state"]["quorum"]["alive_ids"]
+    if (
+        started
+        and name in alive
+        and not guard.has_enough_voters(name, alive, [survey.voters], run_plan["voters_needed"])
+    ):
+        handover["after"], handover["awaited_voters"] = started[0], started
+    if not former:
+        return run_plan
+    first = 1 if started else 0
+    waves = [*others[:first], *([node] for node in former), *others[first:]]
     return {**run_plan, "handover": {"former": former, "hosts_file": None}, "waves": waves}
+
+
+def _with_deferred_leader(run_plan: RunPlan, survey: Survey) -> RunPlan:
+    """Keep the former leader in the operator's file if the new one only takes over in or after a wave."""
+    takes_over_later = run_plan["successor"] or voters_before_mac(run_plan)
+    if run_plan["preferred_leader"] and takes_over_later and not survey.inputs.check_mode:
+        return {**run_plan, "former_preference": survey.former_preference}
+    return run_plan
 
 
 def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
     """Add the nodes that get the hosts file at the end, if the run edits it or starts a machine that is new in it."""
-    if run_plan["preferred_leader"] and run_plan["successor"] and not survey.inputs.check_mode:
-        run_plan = {**run_plan, "former_preference": survey.former_preference}
     # A run that repeats an interrupted one finds the edit already made.
     has_edits = any(run_plan[key] for key in ("edits", "misspelt", "listed", "preferred_leader"))
     # So does a run whose file still names the leader from before a failover.

@@ -93,6 +93,8 @@ class EvaluationInputs(t.NamedTuple):
     controller_mac: str | None = None
     # The limit has only that Mac, so the run changes no other nodes than `p2p_leader` needs.
     only_moves_leader: bool = False
+    # The Mac that is the controller, if it is a stopped voter that the run starts although the leader stays the same.
+    stopped_mac: str | None = None
     trainings: SavedTrainings = SavedTrainings()
     # The ID of the run, and the time of this evaluation.
     run_id: str = ""
@@ -189,6 +191,11 @@ class Survey(t.NamedTuple):
         mac, is_second_pass = self.inputs.controller.leader, self.inputs.installed is not None
         is_due = is_second_pass and not self.inputs.final and self.is_new_cluster and not self.preferred_leader_runs
         return mac.name if mac and is_due else None
+
+    @property
+    def first_mac(self) -> str | None:
+        """Return the Mac that gets its new process before the run stops any node."""
+        return self.mac_move.name if self.mac_move and self.mac_move.takes_over else self.inputs.stopped_mac
 
     @property
     def retained(self) -> list[Retained]:

@@ -29,7 +29,7 @@ from ..._report import _console, _request
 from . import _commits, _run_plan, _token_rollout
 from ._survey import Survey
 
-_RETRY = step_before_repeat("Resolve the reasons above, then run this again")
+_RETRY = step_before_repeat("Make the change that is listed above for each machine, then run this again")
 
 
 def plan(survey: Survey, nodes: t.Mapping[str, DesiredNode], run_plan: RunPlan) -> UpdatePart:

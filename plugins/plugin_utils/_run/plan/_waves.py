@@ -12,7 +12,7 @@ from ..._base._outcome import NodeOutcome, OutcomeStatus
 from ..._base._task_results import FailedStep, RestartResult
 from ..._findings._catalogue import SEVERE
 from ..._records._job_types import DelayedNode, ReportedJobs
-from ..._records._run_types import RestartRecord, RunPlan, keeps_planned_order, voters_needed
+from ..._records._run_types import RestartRecord, RunPlan, keeps_planned_order, voters_before_mac, voters_needed
 from ..._records._types import Remaining
 from ..._topology import _wave_order
 from .._state import RunState
@@ -146,6 +146,8 @@ def _after_wave(state: RunState, wave: WaveHistory) -> tuple[str | None, bool, s
     """Return the leader, whether the voters agree on it, and the live voters after a wave."""
     leader, agreed, alive = wave["leader"], wave["leader_agreed"], set(wave["alive"])
     had_quorum = state.plan["before"]["state"]["quorum"]["ok"]
+    if has_restarted_mac(state) and state.plan["mac_handover"]["name"] in state.plan["voters"]:
+        alive.add(state.plan["mac_handover"]["name"])
     for name in wave["nodes"]:
         reported = state.outcome(name).restart.get("leader")
         # A leader that was elected when quorum returned has to stay. If the voters had quorum but disagreed, agreement
@@ -203,7 +205,15 @@ def stop_reason(state: RunState) -> str:
     if not reason and successor and (successor in failed or _is_kept_for_jobs(state.outcome(successor))):
         # The former leader must not step down now, and Raft must stay on.
         return f"the new leader {successor} was not restarted"
+    for name in () if reason else voters_before_mac(state.plan):
+        if name in failed or _is_kept_for_jobs(state.outcome(name)):
+            return f"the voter {name} was not started, so {state.plan['mac_handover']['name']} must not stop"
     return reason or mac_failure(state)
+
+
+def has_restarted_mac(state: RunState) -> bool:
+    """Return whether the Mac has had its place among the waves, and runs in its role."""
+    return "mac_handover" in state.plan and bool(state.mac_restart.get("changed")) and not mac_failure(state)
 
 
 def mac_failure(state: RunState) -> str:

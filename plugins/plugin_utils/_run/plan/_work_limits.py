@@ -5,17 +5,20 @@
 
 import typing as t
 
-from ..._base import _providers
-from ..._base._command import NO_COMMAND
+from ..._base import _providers, _text
+from ..._base._command import NO_COMMAND, PlaybookCommand, RequiredStep, required_step, step_before_repeat
+from ..._diagnosis import _mac_commands
 from ..._diagnosis._types import Diagnosis
 from ..._diagnosis.leader import _unmanaged
 from ..._facts import _facts
-from ..._findings import _catalogue
+from ..._findings import _catalogue, _findings
 from ..._topology import _needed_voters, _voter_change
 from . import _job_risks, _leader_change, _leader_forecast
 from ._desired_cluster import DesiredCluster
 from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
+
+_REPEAT = "and then repeat the run"
 
 
 def blocking_jobs(names: t.Iterable[str], urgent: t.Container[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
@@ -78,7 +81,7 @@ def _crashing_nodes(diagnosis: Diagnosis) -> set[str | None]:
 
 
 def needed_voters(
-    names: t.Container[str], startable: t.Container[str], survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
+    names: t.Container[str], startable: t.Iterable[str], survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis
 ) -> SkippedNodes:
     """Return why the voters among `names` are skipped whose restart the guard would refuse. A recovery has no guard."""
     if survey.inputs.recovering:
@@ -86,10 +89,39 @@ def needed_voters(
     hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
     planned = planned_voters(survey, desired, diagnosis)
     first = {first_leader(survey, desired)}
-    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung, planned, first)
+    started = {*startable, *filter(None, [survey.first_mac])}
+    needed = _needed_voters.find(survey.voters, survey.observations, started, hung, planned, first)
     # A rollback may cure a voter that keeps crashing, and needs no guard if that is down at its turn.
     crashing = _crashing_nodes(diagnosis) if survey.is_rollback else set()
     return {name: [reason] for name, reason in needed.items() if name in names and name not in crashing}
+
+
+def step_for_voters(survey: Survey, alive: t.Container[str]) -> RequiredStep:
+    """Return the step that brings back the voters without which the request is refused."""
+    absent = [name for name in survey.voters if name not in alive and name != survey.first_mac]
+    managed = [name for name in absent if _providers.is_managed(survey.cluster["hosts"][name])]
+    repairable = [name for name in managed if name not in (*survey.unreachable, *survey.in_maintenance)]
+    for name in absent:
+        # A Mac that is not the controller may be off, so the other voters go first.
+        if _mac_commands.is_mac(name, survey.cluster) and (name in survey.inputs.local_logs or not repairable):
+            return required_step(f"Run this on {name} to start that voter, {_REPEAT}", _mac_commands.restart(name))
+    if not repairable:
+        return step_for_unavailable(absent, survey) or step_before_repeat("Bring the other voters back first")
+    names = _text.join_names(repairable)
+    if survey.request.leader and survey.request.nodes:
+        advice = f"The change of leader needs the vote of {names}. Without a limit, the run repairs voters first"
+        return required_step(advice, PlaybookCommand(survey.request._replace(task="stabilize", nodes=())))
+    return required_step(f"Repair {names} with this command, {_REPEAT}", _catalogue.STABILIZE.limited_to(*repairable))
+
+
+def step_for_unavailable(names: t.Sequence[str], survey: Survey) -> RequiredStep | None:
+    """Return the step for those of these nodes that SSH does not reach, or else for those in maintenance."""
+    if unreachable := [name for name in names if name in survey.unreachable]:
+        advice = f"Bring {_text.join_names(unreachable)} back, {_REPEAT}. This command shows why SSH fails"
+        return required_step(advice, _findings.on_nodes(_catalogue.PING, unreachable))
+    if in_maintenance := [name for name in names if name in survey.in_maintenance]:
+        return step_before_repeat(f"End the maintenance of {_text.join_names(in_maintenance)} first")
+    return None
 
 
 def without_seeds(names: t.Iterable[str], nodes: Nodes) -> SkippedNodes:
@@ -120,7 +152,9 @@ def leader_refusals(
     if survey.inputs.final:
         return []
     requested = survey.request.leader
-    excluded = set(survey.members).difference(survey.scope, survey.in_maintenance, survey.report_only)
+    excluded = set(survey.members).difference(
+        survey.scope, survey.in_maintenance, survey.report_only, survey.unreachable
+    )
     unchanged = {name: f"{name} is skipped ({'; '.join(reasons)})" for name, reasons in skipped.items()}
     unchanged.update(
         (name, f"{name} could not be checked over SSH") for name in survey.members - survey.changeable.keys()

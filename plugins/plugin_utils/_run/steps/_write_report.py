@@ -60,6 +60,7 @@ class WriteReport(_task_context.ControllerAction):
             _report_files.directory_of(setup["settings"]),
             os.getppid(),
             forget=not (state.only_diagnoses or self._task.check_mode),
+            continues=_second_pass.is_due(state),
         )
         report["run"]["open_tasks"] = memory.after_run(report)
         if _second_pass.is_due(state):

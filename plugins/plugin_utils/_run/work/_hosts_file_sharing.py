@@ -10,6 +10,7 @@ a new leader once that has taken over, and the nodes only get a change of leader
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._node import hosts_digest
 from ..._base._outcome import OutcomeStatus
+from ..._records._run_types import voters_before_mac
 from .._state import RunState
 from ..plan import _waves
 from . import _handover
@@ -25,6 +26,8 @@ def final_leader(state: RunState) -> str | None:
     run_plan = state.plan
     if "former_preference" not in run_plan or not state.hosts_edit.get("backup_file"):
         return None
+    if voters_before_mac(run_plan):
+        return run_plan["mac_handover"]["name"] if _waves.has_restarted_mac(state) else run_plan["former_preference"]
     successor = str(run_plan["successor"])
     if state.outcome(successor).status is OutcomeStatus.UNKNOWN:
         return None
@@ -36,6 +39,8 @@ def _has_changed_roles(state: RunState) -> bool:
     """Return whether the run's change of leader or voters has succeeded. That is true if it has none."""
     run_plan, successor = state.plan, state.plan["successor"]
     if successor and (not _has_restarted(state, successor) or _handover.remaining_leaders(state)):
+        return False
+    if voters_before_mac(run_plan) and not _waves.has_restarted_mac(state):
         return False
     voters = {*run_plan["voters"], *run_plan["former_voters"]} if run_plan["former_voters"] or state.recovers else set()
     planned = {name for wave in run_plan["waves"] for name in wave}

@@ -135,6 +135,15 @@ def test_the_proposed_command_keeps_cuda_on_a_gpu_node(machine, has_gpu, options
     assert ("--extra-index-url" in str(caught.value)) == bool(options)
 
 
+@pytest.mark.parametrize(("user_id", "start"), [(0, "cd / && runuser -u operator -- env "), (501, "env ")])
+def test_the_proposed_command_only_changes_the_user_for_root(user_id, start, tmp_path, monkeypatch):
+    monkeypatch.setattr(installed, "owner_name", lambda _files, _path: "operator")
+    monkeypatch.setattr(os, "getuid", lambda: user_id)
+    with pytest.raises(ReleaseError) as caught:
+        checked(tmp_path, "aiohttp\n", {})
+    assert caught.value.command.startswith(start)
+
+
 def test_another_version_of_an_installed_pytorch_blocks_nothing(tmp_path):
     checked(tmp_path, "torch==2.13.0\ntorchvision==0.28.0\n", {"torch": "2.7.1+cu128", "torchvision": "0.22.1"})
 

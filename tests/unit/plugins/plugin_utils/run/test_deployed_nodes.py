@@ -55,7 +55,7 @@ def test_the_preview_of_a_removal_shows_that_it_stops():
     name = NAMES[-1]
     observed = deployed(name)
     run_plan = healthy.judge(TEXT, [name], observed, settings={"task": "uninstall"}, previews={name: PREVIEW})
-    (line,) = _uninstall_text.lines(run_plan, [], {name: observed[name]["observation"]})
+    (line,) = _uninstall_text.lines(run_plan, {}, [], {name: observed[name]["observation"]})
     assert f"stop the deployed code on {name}" in line
 
 

@@ -55,7 +55,7 @@ def test_uninstall_removes_it_from_the_last_voters_too(observed):
     run_plan = judge(observed, "uninstall")
     assert sorted(sum(run_plan["waves"], [])) == NODES[:2]
     observations = {name: item["observation"] for name, item in observed.items()}
-    (line,) = _uninstall_text.lines(run_plan, [], observations)
+    (line,) = _uninstall_text.lines(run_plan, {}, [], observations)
     assert "stop and delete the embedded orchestrator" in line
     state = acts.state(run_plan, hosts={name: {FIRST_CHECK: item} for name, item in observed.items()})
     wave = _waves.next_wave(state, 0.0)

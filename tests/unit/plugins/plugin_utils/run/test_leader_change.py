@@ -281,7 +281,7 @@ def test_a_rollback_only_hands_back_to_a_mac_that_leads(backup):
 
     judgement = roll_back(led_by(NEW))
     assert_refused(judgement, "does not respond")
-    assert _next_step.next_step(report_of(judgement)).why.startswith("Resolve the reason above")
+    assert _next_step.next_step(report_of(judgement)).why.startswith(f"Keep {NEW} as the leader")
     cluster = Cluster().taken_over_by(NEW).spread(NEW)
     judgement = roll_back(cluster)
     assert judgement["waves"] == [[NEW]] and judgement["nodes"][NEW]["reset_leader"] and judgement["leader"] == MAC
