@@ -6,3 +6,5 @@ bugfixes:
   - The commands that ``next`` quotes in its text have the run's inventory too.
   - The plan of ``uninstall.yml`` only lists the faults of a node's original files as returning.
   - A rollback or an uninstall is refused while another run of the controller works without a lease, for example while it installs a training's code.
+minor_changes:
+  - The set-up keeps a Mac from sleeping by itself while it leads on mains power, with ``caffeinate`` and without a restart. ``p2p_mac_stays_awake=false`` declines that.

@@ -137,8 +137,7 @@ class _Check:
         if "builds" in run_plan and state.may_have_second_pass:
             return self._before_builds(run_plan, inputs)
         notes = run_plan["update"]["lines"] if "update" in run_plan and run_plan["act"] else []
-        agents = [f"agent    {edit.description}" for edit in _agent_setup.edits(self.state, run_plan)]
-        return run_plan, lines + _mac_lines(run_plan) + agents + notes
+        return run_plan, lines + _mac_lines(run_plan) + _agent_setup.lines(self.state, run_plan) + notes
 
     def _before_builds(self, update: RunPlan, inputs: EvaluationInputs) -> tuple[RunPlan, list[str]]:
         """Return the first pass of an update that needs new environments. It only repairs the disconnected nodes."""

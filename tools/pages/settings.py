@@ -39,7 +39,7 @@ EVERYDAY = (
 GROUPS = {
     "p2p": {
         "Seeds and relays": "p2p_(pinned_seeds|seeds_|add_relays|relay_)",
-        "Machines and voters": "p2p_(providers|gpu_role|gone|lost_after|survivors|leader|switched_off|maintenance)",
+        "Machines and voters": "p2p_(providers|gpu_role|gone|lost_|survivors|leader|switched_off|maintenance|mac_)",
         "Restarts and jobs": "p2p_(batch|busy|soak|join_|window|answer_limit|stable_for|timeout|use_tags)",
         "Pauses, plans and leases": "p2p_(paused?_?|plan|lease_)",
         "Findings and reports": "p2p_(lag_|clock_|disk_|idle_|muted_|fail_on|reports_|evidence|run|mask_)",

@@ -96,6 +96,7 @@ class Settings(ReportSettings, _FromRequest):
     p2p_lease_path: str
     p2p_lease_seconds: float
     p2p_evidence: bool
+    p2p_mac_stays_awake: bool
     p2p_run: str
     p2p_mask_addresses: bool
     p2p_use_tags: bool | None

@@ -73,6 +73,8 @@ p2p_lease_path: ~/.cache/ringrift-p2p/restart.lease
 p2p_lease_seconds: 3600
 # Keep what the repair of a node would destroy (logs, status, processes, locks) beside the report.
 p2p_evidence: true
+# Whether a set-up keeps the Mac from sleeping by itself while it leads on mains power.
+p2p_mac_stays_awake: true
 # Whether tags choose repairs. If it is not set, --tags only does so in a playbook of the collection that is run directly.
 p2p_use_tags:
 # Which run bundle.yml packs and rollback.yml takes back (empty: the newest one), and whether it masks addresses.

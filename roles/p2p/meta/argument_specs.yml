@@ -278,6 +278,14 @@ argument_specs:
           - Whether to save a node's logs and state in the report's folder before a run restarts it or clears its locks.
         type: bool
         default: true
+      p2p_mac_stays_awake:
+        description:
+          - Whether a set-up on the Mac keeps it from sleeping by itself while it leads on mains power. This uses
+            C(caffeinate), and changes no system setting.
+          - If you switch it off later, run the set-up again. That takes effect at the Mac's next restart.
+        type: bool
+        default: true
+        version_added: 5.0.0
       p2p_use_tags:
         description:
           - Whether C(--tags) and C(--skip-tags) choose repairs. Set it with C(-e), or in the C(vars) of

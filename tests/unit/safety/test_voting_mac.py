@@ -14,6 +14,7 @@ if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _local_tailscale
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _stay_awake
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
@@ -148,6 +149,20 @@ def test_the_alternative_that_a_diagnosis_offers_is_accepted(scene, events):
     (alternative,) = re.findall(r"`(ansible-playbook [^`]+)`", scene.type("diagnose.yml").report["next"]["why"])
     assert status(scene.operator.type(alternative)) == "done", scene.operator.transcript()
     assert scene.cluster.leaders() == [alternative.rpartition("=")[2]]
+
+
+@pytest.mark.parametrize("stays_awake", [True, False])
+def test_a_set_up_keeps_the_running_leader_awake_unless_that_is_declined(scene, monkeypatch, stays_awake):
+    started, pid = [], scene.mac.pid
+    monkeypatch.setattr(_stay_awake, "missing_command", lambda _agent, own: None if started else ["caffeinate", own])
+    monkeypatch.setattr(_stay_awake, "start", started.append)
+    words = f"setup.yml -e p2p_mac_stays_awake={stays_awake}"
+    assert any("caffeinate" in line for line in scene.type(f"{words} --check").plan_lines) == stays_awake
+    assert not started
+    assert status(scene.type(words)) == "done", scene.operator.transcript()
+    assert started == ([["caffeinate", pid]] if stays_awake else [])
+    assert scene.mac.pid == pid
+    assert (_stay_awake.VARIABLE in scene.mac.plist.read_text()) == stays_awake
 
 
 def test_the_alternative_is_for_the_same_cluster(scene):

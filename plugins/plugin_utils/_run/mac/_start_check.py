@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep a Mac that returns after a failover from starting as a second leader.
+"""Keep a Mac that returns after a failover from starting as a second leader, and a Mac that leads from sleeping.
 
 Its launchd agent runs this program first, and starts the orchestrator as soon as it ends, however it ends. Agents have
 this module's name (`_agent_prefix.MODULE`), so it must not move.
@@ -23,7 +23,7 @@ from ..._diagnosis import _mac_commands
 from ..._hosts_file import _parser
 from ..._hosts_file._types import Cluster
 from ..._topology import _reachability
-from . import _agent_prefix, _local_mac
+from . import _agent_prefix, _local_mac, _stay_awake
 
 TAILSCALE_SECONDS, POLL_SECONDS, REQUEST_TIMEOUT = 90.0, 3.0, 5.0
 # The Mac starts once the responses have proved nothing for this long. One lost request must not make two leaders.
@@ -99,7 +99,17 @@ def wait(name: str) -> None:
         time.sleep(POLL_SECONDS)
 
 
+def _keep_awake(name: str) -> None:
+    """Keep a leader awake. This program's parent is the shell that becomes the agent's process."""
+    agent = _local_mac.agent_of(name)
+    if is_true(agent.environment.get(_stay_awake.VARIABLE)) and (
+        argv := _stay_awake.missing_command(agent, os.getppid())
+    ):
+        _stay_awake.start(argv)
+
+
 if __name__ == "__main__":
     signal.alarm(ROUND_SECONDS)
     if not _agent_prefix.is_skipped():
         wait(sys.argv[1])
+    _keep_awake(sys.argv[1])

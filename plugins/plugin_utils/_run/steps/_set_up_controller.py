@@ -11,7 +11,7 @@ from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
 from .._state import RunState
 from ..calls._node_action import module_caller
-from ..mac import _agent_setup, _mac_files
+from ..mac import _agent_setup, _mac_files, _stay_awake
 from ..plan import _removal
 from ..request import _inputs, _task_context
 from ..resume import _fulfilment
@@ -34,6 +34,14 @@ class SetUpController(_task_context.RunAction):
             except OSError as exc:
                 raise AnsibleActionFail(f"{edit.path} cannot be changed: {exc.strerror}") from exc
             result = {**result, "changed": True, "done": [*result.get("done", ()), edit.description]}
+        for name, argv in _agent_setup.awake_commands(state, state.plan).items():
+            try:
+                if not self._task.check_mode:
+                    _stay_awake.start(argv)
+            except OSError as exc:
+                raise AnsibleActionFail(f"caffeinate cannot be started: {exc}") from exc
+            done = _agent_setup.describe_awake(name)
+            result = {**result, "changed": True, "done": [*result.get("done", ()), done]}
         return result
 
     def _create_settings(self, _state: RunState, task_vars: Variables) -> ActionResult:

@@ -1,0 +1,50 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keep the Mac from sleeping by itself while it leads on mains power, because it could wake as a second leader.
+
+`caffeinate` does that until the orchestrator exits, and changes no system setting. Each change of role is a restart.
+"""
+
+import os
+import shutil
+import subprocess
+
+from ....module_utils._node import hosts_digest
+from ....module_utils._ringrift.launch import COORDINATOR_VARIABLE
+from ....module_utils._starts.environment_files import is_true
+from ..._base import _regular_file
+from . import _local_agents, _local_mac, _local_processes
+from ._local_agents import Agent
+
+# A set-up gives the agent this variable, unless the operator has declined that.
+VARIABLE = "ORCHESTRATOR_STAYS_AWAKE"
+
+
+def missing_command(agent: Agent, pid: int | None) -> list[str] | None:
+    """Return the command that keeps the Mac awake while `pid` runs, unless it runs already or the Mac does not lead.
+
+    Raises OSError.
+    """
+    program = shutil.which("caffeinate", path=os.pathsep.join([*os.get_exec_path(), _local_agents.LAUNCHD_PATH]))
+    if not (program and pid and _leads(agent)):
+        return None
+    # With -s, a Mac on battery still sleeps.
+    options = ["-s", "-w", str(pid)]
+    line = " ".join(["caffeinate", *options])
+    is_running = any(process.line.endswith(line) for process in _local_processes.listing())
+    return None if is_running else [program, *options]
+
+
+def start(argv: list[str]) -> None:
+    """Start the command so that it outlives this process. Raises OSError."""
+    null = subprocess.DEVNULL
+    # pylint: disable-next=consider-using-with
+    subprocess.Popen(argv, cwd="/", stdin=null, stdout=null, stderr=null, start_new_session=True)
+
+
+def _leads(agent: Agent) -> bool:
+    if is_true(agent.environment.get(COORDINATOR_VARIABLE)):
+        return True
+    hosts_file = _regular_file.read(_local_mac.hosts_file_of(agent)).decode(errors="replace")
+    return hosts_digest.preferred_leader(hosts_file) == agent.node
