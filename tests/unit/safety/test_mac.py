@@ -79,7 +79,7 @@ def test_a_pause_is_respected(operator, mac):
 def test_the_leases_are_held_during_the_restart(operator, mac):
     calls = [(module, result.get("held")) for _node, module, result in operator.type(RESTART).calls]
     confirmation = [module for module, _held in calls].index("cluster_health")
-    assert calls[:confirmation].count(("restart_lease", True)) == 1 + len(operator.voters)
+    assert calls[:confirmation].count(("restart_lease", True)) == 1 + len({*operator.cluster.voters} - {MAC})
     assert ("restart_lease", False) not in calls[:confirmation]
 
 
