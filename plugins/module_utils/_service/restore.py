@@ -11,7 +11,7 @@ import typing as t
 from .._generation import store
 from .._node import launch
 from .._node.files import Files
-from .._release import embedded, installed
+from .._release import installed
 from .._ringrift.launch import COORDINATOR_VARIABLE, GENERATION_VARIABLE
 from .._starts.environment_files import is_true
 from . import local_processes
@@ -49,8 +49,6 @@ class RestoringStart(Start):
         self.files: store.GenerationResult | None = None
         self._must_respond = True
         self._outside_service = False
-        # The folder of the embedded orchestrator, if the step has taken that away.
-        self._embedded_folder: str | None = None
 
     def check(self) -> None:
         """Raise StepFailure if the files can't be restored."""
@@ -78,9 +76,8 @@ class RestoringStart(Start):
         self._report_files(files)
         options = self.node.parameters["restore"]
         removed = [change["path"] for change in files["files"] if change["action"] == "removed"]
-        self._embedded_folder = embedded.folder_among(removed)
         unlinked = [path.removesuffix("/current") for path in removed if path.endswith("/current")]
-        if self._embedded_folder or any(installed.deployed_paths(Files(), folder) for folder in unlinked):
+        if any(installed.deployed_paths(Files(), folder) for folder in unlinked):
             # The code that has run is taken away too, and the node may have no other.
             self._must_respond = bool((files.get("situation") or {}).get("answered"))
         elif options and "code" in (options.get("retain") or ()) and self.node.progress.previous:
@@ -194,13 +191,3 @@ class RestoringStart(Start):
             # A record that stays is replaced at the next first repair.
             with contextlib.suppress(OSError):
                 self.node.local.original.forget()
-        if self._embedded_folder:
-            self._delete_embedded(self._embedded_folder)
-
-    def _delete_embedded(self, folder: str) -> None:
-        try:
-            embedded.delete(folder)
-        except OSError as error:
-            self.node.result["done"].append(f"could not delete the embedded orchestrator's code: {error}")
-        else:
-            self.node.result["done"].append(f"deleted the embedded orchestrator from {folder}")

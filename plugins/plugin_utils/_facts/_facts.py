@@ -86,11 +86,6 @@ def has_code(observation: Observation) -> bool:
     return observation["orchestrator"]["kind"] == "field"
 
 
-def has_embedded(observation: Observation) -> bool:
-    """Return whether the node still has the embedded orchestrator, which releases before 2.0.0 installed."""
-    return observation["orchestrator"]["kind"] == "embedded"
-
-
 def has_deployed_code(observation: Observation) -> bool:
     """Return whether the node runs code that a release before 4.0.0 has copied from the controller."""
     software = observation["orchestrator"]

@@ -174,8 +174,7 @@ def build(
     remaining = last["problems"]
     if _request.of(run).rolls_back:
         # A rollback restores old problems too. Its only goal is that all nodes come back and quorum holds.
-        is_as_expected = last["state"]["quorum"]["ok"] or _snapshot.had_embedded(before["findings"])
-        remaining = [] if is_as_expected else ["quorum is not confirmed"]
+        remaining = [] if last["state"]["quorum"]["ok"] else ["quorum is not confirmed"]
     reasons = list(dict.fromkeys([*problems, *remaining]))
     work = before["work"]
     unreachable = {

@@ -37,7 +37,7 @@ def status(report: Report) -> ResultStatus:
     includes_repair = traits.sets_up or not (traits.needs_only_goal or has_new_leader)
     # A removal may bring back a fault that no check could foresee.
     has_lost_leader = report["before"]["leader_agreed"] and not report["after"]["leader_agreed"]
-    if traits.uninstalls and has_lost_leader and not _snapshot.had_embedded(report["before"]["findings"]):
+    if traits.uninstalls and has_lost_leader:
         return "unfinished"
     return "unfinished" if has_remaining or (includes_repair and not report["reached"]) else "done"
 

@@ -56,11 +56,6 @@ def checked_none(snapshot: ClusterSnapshot) -> bool:
     return "UNREACHABLE" in codes and not (any_checked or snapshot["connected"] or disconnected(snapshot))
 
 
-def had_embedded(findings: t.Iterable[t.Mapping[str, object]]) -> bool:
-    """Return whether a run began with the embedded orchestrator. Its quorum and its leader end with its removal."""
-    return any(finding["code"] == "EMBEDDED_ORCHESTRATOR" for finding in findings)
-
-
 def has_never_started(snapshot: ClusterSnapshot) -> bool:
     """Return whether all machines that were checked are new. One that has lost its checkout only looks like that."""
     are_new = [node["vitals"].get("is_new") for node in snapshot["nodes"].values() if "vitals" in node]

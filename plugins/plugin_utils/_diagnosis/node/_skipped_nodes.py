@@ -15,7 +15,6 @@ from ..._facts import _failure_detector
 from ..._facts._facts import (
     Observations,
     has_deployed_code,
-    has_embedded,
     has_file,
     has_started,
     orchestrator_processes,
@@ -118,7 +117,7 @@ def with_embedded_orchestrator(observations: Observations) -> dict[str, Finding]
     """Return findings for nodes with the imitation of an orchestrator that releases before 2.0.0 installed."""
     findings = {}
     for name, observation in observations.items():
-        if has_embedded(observation):
+        if observation["orchestrator"]["kind"] == "embedded":
             evidence = [f"it is installed at {observation['orchestrator']['path']}"]
             findings[name] = _findings.make("EMBEDDED_ORCHESTRATOR", name, evidence)
     return findings

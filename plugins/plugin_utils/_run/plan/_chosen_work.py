@@ -305,9 +305,8 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     for name in sorted(previews.keys() & nodes.keys()):
         if previews[name].get("previous") and not nodes[name].settings["restart"]:
             failed[name] = ["it needs a restart, which `--skip-tags restart` or `orchestrator_restart=false` forbids"]
-    embedded = {name for name, observation in observations.items() if _facts.has_embedded(observation)}
     for name in sorted(previews.keys() & nodes.keys()) if survey.traits.uninstalls else ():
-        if not previews[name].get("previous") or name in embedded or _facts.has_deployed_code(observations[name]):
+        if not previews[name].get("previous") or _facts.has_deployed_code(observations[name]):
             continue
         if obstacle := _obstacle_to_removal(nodes[name], previews[name]):
             failed[name] = [obstacle]
@@ -326,7 +325,7 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     untried, step = _pulled_commit.before_rollback(survey, nodes, can_wait, diagnosis["activity"]["proven_commits"])
     skipped = {
         **untried,
-        **_work_limits.needed_voters(set(stopped) - embedded, undone, survey, desired, diagnosis),
+        **_work_limits.needed_voters(stopped, undone, survey, desired, diagnosis),
         **_work_limits.skipped_voters(previews, survey),
     }
     previews = {name: preview for name, preview in previews.items() if name not in skipped}

@@ -9,7 +9,7 @@ from ....module_utils._ringrift.launch import SWIM_PORT
 from ..._base import _text
 from ..._base._task_results import ConfigResult
 from ..._desired import _ports
-from ..._facts._facts import Observations, has_deployed_code, has_embedded
+from ..._facts._facts import Observations, has_deployed_code
 from ..._findings._catalogue import Code, Trait
 from ..._records._run_types import RunPlan
 from ..._records._types import ReportedFinding
@@ -30,12 +30,9 @@ def lines(
     nodes = {name: work for name, work in run_plan["nodes"].items() if work["back"]}
     if not nodes:
         return ["plan     no node is changed"]
-    embedded = [name for name in nodes if has_embedded(observations[name])]
     deployed = [name for name in nodes if has_deployed_code(observations[name])]
-    nodes = {name: work for name, work in nodes.items() if name not in (*embedded, *deployed)}
+    nodes = {name: work for name, work in nodes.items() if name not in deployed}
     text = []
-    if embedded:
-        text.append(f"plan     stop and delete the embedded orchestrator on {_text.compact_names(embedded)}")
     if deployed:
         text.append(
             f"plan     stop the deployed code on {_text.compact_names(deployed)}. A node without code of its own stays "

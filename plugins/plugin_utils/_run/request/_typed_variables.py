@@ -85,10 +85,7 @@ def is_in_use(name: str, value: object) -> bool:
 def removal_message(name: str) -> str:
     """Return what replaces one of the `REMOVED_OPTIONS`."""
     if name in _EMBEDDED_OPTIONS:
-        return (
-            f"{name} is no longer a setting. The embedded orchestrator was removed in 2.0.0. Delete the setting, and "
-            f"run `{_catalogue.UNINSTALL}` on the nodes that still have that orchestrator."
-        )
+        return f"{name} is no longer a setting. The embedded orchestrator was removed in 2.0.0. Delete the setting."
     if name in _DEPLOYMENT_OPTIONS:
         uninstall, install = (command.limited_to("<node>") for command in (_catalogue.UNINSTALL, _catalogue.STABILIZE))
         return (

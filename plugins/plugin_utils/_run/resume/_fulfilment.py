@@ -263,8 +263,6 @@ class _LastCheck:
         is_managed = observation["written"]["generation"] or observation["running"]["generation"]
         is_clean = not (is_managed or observation["disabled_watchdogs"] or "written" in observation["errors"])
         has_same_code = observation["orchestrator"]["revision"] == first["orchestrator"]["revision"]
-        if _facts.has_embedded(first):
-            return is_clean and not _facts.has_embedded(observation)
         if _facts.has_deployed_code(first):
             return is_clean and not _facts.has_deployed_code(observation)
         return is_clean and has_same_code and (_runs(observation) or not _runs(first))

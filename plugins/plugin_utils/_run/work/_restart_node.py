@@ -11,7 +11,6 @@ from ....module_utils._service import busy
 from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePolicy, RestoreOptions, ServiceOptions
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult, RestartResult, TaskResult
-from ..._facts._facts import has_embedded
 from ..._records._run_types import NodeWork, RollbackTarget, former_leaders, voters_needed
 from ..._report import _job_text
 from .._state import RunState
@@ -31,9 +30,8 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
     """Return the options for all calls of `orchestrator_service` on this node."""
     run_plan, settings, work = state.plan, state.setup["settings"], state.plan["nodes"][name]
     observation = state.node(name).first_check.get("observation")
-    # In a recovery, quorum is already lost. The embedded orchestrator is only stopped for good, and runs no jobs.
-    is_embedded = observation is not None and has_embedded(observation)
-    unguarded = is_embedded or (run_plan.get("recovering") and name in run_plan["voters"])
+    # In a recovery, quorum is already lost.
+    unguarded = run_plan.get("recovering") and name in run_plan["voters"]
     # Voters only share a wave because they were down. If one has come up since, it must not stop with the others.
     shares_wave = name in run_plan["voters"] and len(set(wave["nodes"]) & set(run_plan["voters"])) > 1
     # In a new cluster, it comes from the leader's auto-deployer, has Raft on, and lacks the keeper.

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Generations, releases and seeds in the folder of a user who keeps replacing folders with links."""
+"""Generations and seeds in the folder of a user who keeps replacing folders with links."""
 
 from __future__ import annotations
 
@@ -14,10 +14,9 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import embedded
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.plugins.modules import bootstrap_seeds
-from ansible_collections.ringrift.p2p.tests.lab.attack.inotify_user import RELEASE, USER, seen
+from ansible_collections.ringrift.p2p.tests.lab.attack.inotify_user import USER, seen
 
 SECONDS = float(os.environ.get("RINGRIFT_ATTACK_SECONDS", "3"))
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user, which only root can")
@@ -25,16 +24,16 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user,
 
 @pytest.fixture
 def scene(tmp_path):
-    """Create `home`, where the user swaps `config`, `releases` and `scripts` for links to root's `private`."""
+    """Create `home`, where the user swaps `config` and `scripts` for links to root's `private`."""
     for above in [one for one in tmp_path.parents if "pytest-" in str(one)]:
         above.chmod(0o755)
     tmp_path.chmod(0o755)
     private = tmp_path / "private"
     private.mkdir(mode=0o755)
-    for name in ("hosts.yaml", "p2p_orchestrator.py", "RELEASE.json", RELEASE):
+    for name in ("hosts.yaml", "p2p_orchestrator.py"):
         (private / name).write_text("BOOTSTRAP_SEEDS = []\n# root's\n")
     home = tmp_path / "home"
-    for name in ("config", "releases", "scripts"):
+    for name in ("config", "scripts"):
         (home / name).mkdir(parents=True)
     (home / "scripts" / "p2p_orchestrator.py").write_text("BOOTSTRAP_SEEDS = []\n")
     for path in (home, *home.rglob("*")):
@@ -53,7 +52,7 @@ def swap(home, private):
     os.setresgid(USER, USER, USER)
     os.setresuid(USER, USER, USER)
     for count in itertools.count():
-        for name in ("config", "releases", "scripts"):
+        for name in ("config", "scripts"):
             place = os.path.join(home, name)
             aside = f"{place}.{count}"
             steps = (
@@ -79,8 +78,6 @@ def test_links_in_a_users_folder_never_give_access_to_roots_files(scene, tmp_pat
             hosts = {"path": str(home / "config" / "hosts.yaml"), "content": f"hosts: {{}} # {done}\n"}
             store.present([hosts])
             done += 1
-        with contextlib.suppress(OSError):
-            embedded._remove_release(str(home / "releases"), RELEASE)
         with contextlib.suppress(OSError):
             real = bootstrap_seeds.place_of(source)
             os.unlink(bootstrap_seeds.back_up(real, b"as it was"))
