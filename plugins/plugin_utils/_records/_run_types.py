@@ -333,6 +333,8 @@ class UpdatePart(t.TypedDict):
     installs: dict[str, str]
     # What the operator should know beforehand, as lines of the plan.
     lines: list[str]
+    # The step that brings back the voters without which the leader can't restart.
+    voters_step: t.NotRequired[RequiredStep]
 
 
 class MacObstacle(t.TypedDict):

@@ -200,7 +200,8 @@ class RunEnd:
             return None
         nodes = [self.after["nodes"].get(name) for name in step.command.request.nodes]
         only_stops_voters = bool(nodes) and all(node and node.get("voter") and node["connected"] for node in nodes)
-        has_no_spare = self.after["quorum"]["alive"] <= UPSTREAM_MIN_VOTERS
+        # Without a leader, the restart of the new one needs only one other voter.
+        has_no_spare = self.after["quorum"]["alive"] <= UPSTREAM_MIN_VOTERS and bool(self.findings.leaders)
         return self.findings.cause_behind("QUORUM_AT_RISK") if only_stops_voters and has_no_spare else None
 
     @property

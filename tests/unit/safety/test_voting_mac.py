@@ -62,6 +62,13 @@ class Scene:
         self.cluster.machines[OTHER].power_off()
         self.cluster.without_ssh.add(OTHER)
 
+    def standby_dies(self):
+        self.cluster.machines[STANDBY].power_off()
+        self.cluster.without_ssh.add(STANDBY)
+
+    def push(self):
+        self.operator.push()
+
     def assert_quorum_was_kept(self):
         assert self.cluster.fewest_voters >= min(2, self.voters_before), self.operator.transcript()
 
@@ -110,6 +117,33 @@ def test_the_mac_keeps_running_if_the_voter_that_it_awaits_does_not_start(scene)
         assert f"preferred_leader: {STANDBY}\n" in text, scene.operator.transcript()
 
 
+@pytest.mark.parametrize("events", ["failover standby_dies", "failover mac_follows standby_dies"])
+def test_the_mac_replaces_a_leader_that_has_died_too(scene, events):
+    scene.after(events)
+    run = scene.type(f"{REPAIR_AND_TAKE_OVER} -e p2p_switched_off={STANDBY}")
+    assert (status(run), scene.cluster.leaders()) == ("done", [MAC]), scene.operator.transcript()
+
+
+def test_the_start_of_the_mac_does_not_wait_for_a_dead_leader(scene):
+    scene.after("failover standby_dies")
+    run = scene.operator.follow(scene.type("diagnose.yml"))
+    assert (status(run), scene.cluster.count_voters()) == ("done", 2), scene.operator.transcript()
+    assert run.report["next"]["why"].startswith("LEADER_DOWN"), scene.operator.transcript()
+
+
+def test_the_stopped_mac_starts_while_another_voter_is_dead(scene):
+    scene.after("mac_stops voter_dies")
+    scene.operator.follow(scene.type("diagnose.yml"))
+    assert (scene.cluster.count_voters(), scene.cluster.leaders()) == (2, [MAC]), scene.operator.transcript()
+
+
+def test_a_refused_takeover_is_repeated_with_its_own_limit(scene):
+    scene.after("failover")
+    run = scene.type(f"""{TAKE_OVER} -e '{{"p2p_maintenance": "repairs"}}'""")
+    assert status(run) == "refused"
+    assert f"{RESTART} -e" in run.report["next"]["why"], scene.operator.transcript()
+
+
 @pytest.mark.parametrize("events", ["mac_stops", "failover"])
 def test_a_restart_of_all_voters_starts_the_stopped_mac_first(scene, events):
     scene.after(events)
@@ -126,6 +160,7 @@ def test_a_restart_of_all_voters_starts_the_stopped_mac_first(scene, events):
         ("failover", "diagnose.yml"),
         ("failover", f"restart.yml -l {STANDBY}"),
         ("failover", f"{RESTART} -e p2p_leader={OTHER}"),
+        ("failover push", "update.yml"),
         ("failover voter_stops", "diagnose.yml"),
         ("failover voter_stops", TAKE_OVER),
         ("failover voter_stops", f"{RESTART} -e p2p_leader={OTHER}"),

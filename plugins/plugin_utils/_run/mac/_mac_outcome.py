@@ -121,7 +121,9 @@ def confirmation(state: RunState) -> dict[str, object]:
     """Return who has to confirm what after the restart."""
     run_plan, name, mac = latest_plan(state), state.mac_turn["name"], state.mac_turn["plan"]
     has_changed = bool(state.mac_restart.get("changed")) and not state.is_check_mode
-    waits = has_changed and not state.mac_restart.get("failed")
+    # The voters can't confirm a leader that is missing. The last check still shows whether the Mac has joined.
+    follows_missing_leader = "leader_is_missing" in run_plan and mac["leader"] != name
+    waits = has_changed and not state.mac_restart.get("failed") and not follows_missing_leader
     has_stepped_down = waits and mac["led"] and mac["leader"] not in (None, name)
     connected = run_plan["before"]["state"]["connected_ids"] if has_stepped_down else []
     return {

@@ -21,6 +21,7 @@ from ..._facts import _facts, _features, _version_text
 from ..._findings import _catalogue
 from ..._records._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
 from ..._report import _job_text, _request
+from ..._topology._needed_voters import VOTERS_BESIDE_FIRST_LEADER
 from ..plan import _commits, _job_risks, _run_plan, _work_limits
 from ..plan._survey import Survey
 from ..request import _inputs
@@ -387,7 +388,8 @@ class _Decision:
     def _voter_obstacle(self) -> MacObstacle | None:
         voters, alive = self.survey.voters, self.run_plan["before"]["state"]["quorum"]["alive_ids"]
         started = () if self.earlier else _started_before_mac(self.run_plan)
-        needed = voters_needed(self.run_plan, self.name)
+        is_first_leader = self.leader == self.name and not self.survey.leaders
+        needed = VOTERS_BESIDE_FIRST_LEADER if is_first_leader else voters_needed(self.run_plan, self.name)
         if self.name not in voters or guard.has_enough_voters(self.name, [*alive, *started], [voters], needed):
             return None
         step = _work_limits.step_for_voters(self.survey, [self.name, *alive, *started])

@@ -69,6 +69,9 @@ def evaluate(
     without_edits = inputs._replace(request=inputs.request._replace(gone=(), leader=""), controller_mac=None)
     unedited = survey(text, source, settings, scope, without_edits)
     actual = _plan_run(unedited, settings_of)
+    if inputs.only_moves_leader:
+        # The request is only about the Mac, so the command that repeats it must not restart the nodes.
+        actual["selected"] = []
     return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
 
 
@@ -117,6 +120,8 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
         run_plan["update"] = _update_check.plan(facts, desired.nodes, run_plan)
     elif facts.is_rollback and (undo := _update_check.plan_undo(facts, run_plan)):
         run_plan["update"] = undo
+    if "update" in run_plan and (step := _step_for_voters(run_plan["update"]["required"], facts, desired, chosen)):
+        run_plan["update"]["voters_step"] = step
     refusals += [refusal.reason for refusal in unsafe]
     if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
         former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
@@ -129,12 +134,21 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     return refused(run_plan, refusals) if refusals else run_plan
 
 
+def _step_for_voters(
+    names: t.Iterable[str], facts: Survey, desired: DesiredCluster, chosen: _chosen_work.ChosenWork
+) -> RequiredStep | None:
+    """Return the step for the absent voters, if one of these nodes is skipped and can't restart without them."""
+    skipped = [name for name in names if name in chosen.skipped]
+    if not _work_limits.needed_voters(skipped, chosen.work.restart, facts, desired, chosen.diagnosis):
+        return None
+    return _work_limits.step_for_voters(facts, chosen.diagnosis["state"]["quorum"]["alive_ids"])
+
+
 def _step_after_refusal(facts: Survey, desired: DesiredCluster, chosen: _chosen_work.ChosenWork) -> RequiredStep | None:
     """Return the step for a refused change of leader whose reasons have no advice of their own."""
     changing = sorted({*facts.leaders, *filter(None, [chosen.effects.leader])})
-    skipped = [name for name in changing if name in chosen.skipped]
-    if _work_limits.needed_voters(skipped, chosen.work.restart, facts, desired, chosen.diagnosis):
-        return _work_limits.step_for_voters(facts, chosen.diagnosis["state"]["quorum"]["alive_ids"])
+    if chosen.effects.leader in facts.members and (step := _step_for_voters(changing, facts, desired, chosen)):
+        return step
     if not facts.leaders:
         # The finding about that outage has the better advice.
         return None

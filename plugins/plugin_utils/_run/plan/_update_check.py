@@ -190,7 +190,8 @@ def concluded(run_plan: RunPlan) -> RunPlan:
             f"The leader {part['required'][0]} can't follow this {task}, and would give the changed nodes no work. To "
             "change nodes anyway, select them with -l."
         )
-    step = packages_step(run_plan) or (steps[0] if steps and len(reasons) == 1 else _RETRY)
+    only_step = steps[0] if steps and len(reasons) == 1 else None
+    step = packages_step(run_plan) or part.get("voters_step") or only_step or _RETRY
     return {**_run_plan.without_work(run_plan), "macs": {}, "refusals": [heading, *reasons], "required_step": step}
 
 

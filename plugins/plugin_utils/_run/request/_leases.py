@@ -17,6 +17,8 @@ def has_enough(held: t.Collection[str], run_plan: RunPlan) -> bool:
 
     During a change of voters, it needs a quorum of each list. So two runs with different lists can't both proceed.
     """
+    # The controller's own lease is that of a Mac which the run restarts, because the run is on that Mac.
+    held = {*held, *(name for name, mac in run_plan.get("macs", {}).items() if mac["reason"] and not mac["obstacle"])}
     touched = {*run_plan["configure"], *(name for wave in run_plan["waves"] for name in wave)}
     has_quorum = bool(run_plan["has_quorum"] or run_plan["before"]["state"]["quorum"]["ok"])
     return all(
