@@ -79,7 +79,14 @@
         - name: Wait until the cluster is healthy, and check each node again
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: verify}
           when: p2p_judged.act
-        - name: Restart the Mac, and fetch missing models
+        - name: Restart the Mac
+          ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: mac}
+          when: p2p_judged.mac_handover is not defined
+
+        - name: Start, change, move and stop the declared trainings
+          ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: trainings}
+
+        - name: Save the trainings, and fetch missing models
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: finish}
 
 - name: Report

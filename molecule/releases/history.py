@@ -76,6 +76,7 @@ RUNS = (
     Run("20a843fc", {"lambda-gh200-11": {}}, playbook="protect"),
     Run("d2b29d11", {"lambda-gh200-8": {}}, playbook="protect"),
     Run("52661b40", {"lambda-gh200-9": {}}, playbook="protect"),
+    Run("a55e64dc", {"lambda-gh200-9": {}}, playbook="protect"),
     Run("3074bc2", {WRITTEN: {}}, killed="written"),
     Run("c23ed4a", {STOPPED: {}}, killed="stopped"),
 )

@@ -20,7 +20,8 @@ from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 from ..plugin_utils._run.check import _heartbeat_wait, _probe_plan, _voter_hosts_files
 from ..plugin_utils._run.mac import _mac_outcome
-from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _training_holders, _waves
+from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _waves
+from ..plugin_utils._run.plan.trainings import _holders
 from ..plugin_utils._run.request import _inputs, _leases, _pause, _stated_request, _task_context
 from ..plugin_utils._run.resume import _fulfilment
 from ..plugin_utils._run.resume._task_memory import TaskMemory
@@ -93,8 +94,7 @@ class ActionModule(_task_context.RunAction):
         managed = task_vars["groups"].get("p2p", ())
         others = [name for name in setup["expected"] if name in managed and name not in setup["scope"]]
         if not (
-            has_new_code
-            or _training_holders.needs_all_nodes(setup["settings"], _inputs.observations(observed), setup["scope"])
+            has_new_code or _holders.needs_all_nodes(setup["settings"], _inputs.observations(observed), setup["scope"])
         ):
             others = _installation.nodes_to_ask(_inputs.observations(observed).values(), others, setup["voters"])
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)

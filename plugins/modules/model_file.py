@@ -41,6 +41,9 @@ options:
   size:
     description: The size of the model in bytes, or that of the part to read.
     type: int
+  reserve:
+    description: For V(begin), the bytes that the copy must leave free on its disk. The default is 10 GB.
+    type: int
   sha256:
     description: The digest that the copy must have.
     type: str
@@ -78,6 +81,7 @@ ARGUMENTS = {
     "modified": {"type": "float"},
     "offset": {"type": "int"},
     "size": {"type": "int"},
+    "reserve": {"type": "int"},
     "sha256": {"type": "str"},
     "content": {"type": "str"},
 }

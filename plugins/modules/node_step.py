@@ -34,14 +34,14 @@ options:
       - V(install) installs RingRift on an empty machine, with M(ringrift.p2p.orchestrator_install).
       - V(build) builds the environment for an update, with M(ringrift.p2p.orchestrator_checkout).
       - V(await_jobs) checks the node's jobs once, and starts a run on the node if they have finished.
-      - V(install_training), V(stop_training) and V(start_training) work on a declared training, with
-        M(ringrift.p2p.training).
+      - The steps whose names end with C(_training) work on a declared training, with M(ringrift.p2p.training).
       - V(save_networks) copies the files with which each of its training loops continues to the controller.
       - V(download_models) copies the node's missing models to the controller, and V(upload_models) on to the leader.
     type: str
     choices:
       [make_ready, write, record_locks, restart, confirm, revert, install, build, await_jobs, save_networks,
-       download_models, upload_models, install_training, stop_training, start_training]
+       download_models, upload_models, install_training, stop_training, prove_training, hand_over_training,
+       start_training, release_training]
     required: true
 """
 

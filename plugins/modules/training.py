@@ -31,11 +31,12 @@ options:
     description:
       - V(install) gives the entry's commit a checkout and an environment.
       - V(prepare) decides whether the work folder stays, and otherwise creates the folder for the saved files.
+      - V(prove) runs the trial of a training that another machine still has. It starts no iteration.
       - V(start) writes the entry, and starts the runner.
       - V(stop) ends the runner after its iteration, and V(remove) then takes it off the node.
       - V(inspect) only reports.
     type: str
-    choices: [install, prepare, start, stop, remove, inspect]
+    choices: [install, prepare, prove, start, stop, remove, inspect]
     required: true
   entry:
     description: The training, as the run has planned or found it.
@@ -47,12 +48,19 @@ options:
   credential:
     description: For V(install), the C(user:password) or the token for the repository.
     type: str
-  size:
-    description: For V(prepare), the size of the saved metrics.
-    type: int
-  sha256:
-    description: For V(prepare), their digest.
+  variables:
+    description: The operator's variables for the training, as JSON in Base64.
     type: str
+  saved_set:
+    description: For V(prepare), the files of the saved set.
+    type: dict
+  keeps_folder:
+    description: For V(prove), what V(prepare) has returned.
+    type: bool
+    default: false
+  first_state:
+    description: For V(prove) and for V(start) on a new machine, the state with which the runner begins.
+    type: dict
   runner:
     description: For V(start), the runner's program in Base64.
     type: str
@@ -78,18 +86,28 @@ keeps_folder:
   description: Whether the node's work folder continues the saved metrics.
   returned: for the step V(prepare)
   type: bool
+state:
+  description: The runner's state after the trial.
+  returned: for the step V(prove)
+  type: dict
 """
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._trainer import steps
 
 ARGUMENTS = {
-    "step": {"type": "str", "choices": ["install", "prepare", "start", "stop", "remove", "inspect"], "required": True},
+    "step": {
+        "type": "str",
+        "choices": ["install", "prepare", "prove", "start", "stop", "remove", "inspect"],
+        "required": True,
+    },
     "entry": {"type": "dict", "required": True},
     "installation": {"type": "dict"},
     "credential": {"type": "str", "no_log": True},
-    "size": {"type": "int"},
-    "sha256": {"type": "str"},
+    "variables": {"type": "str", "no_log": True},
+    "saved_set": {"type": "dict"},
+    "keeps_folder": {"type": "bool", "default": False},
+    "first_state": {"type": "dict"},
     "runner": {"type": "str"},
     "at_once": {"type": "bool", "default": False},
 }

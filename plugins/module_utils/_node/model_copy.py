@@ -23,7 +23,7 @@ from .files import Files
 from .model_files import is_written, training_starts
 
 PART_BYTES = 8 * 1024 * 1024
-# A copy leaves this much of its disk free.
+# A model for the leader leaves this much of its disk free.
 MIN_FREE_BYTES = 10 * 10**9
 
 
@@ -80,7 +80,7 @@ def _digest(stream: t.BinaryIO) -> str:
     return digest.hexdigest()
 
 
-def begin(target: Target, check_mode: bool) -> bool:
+def begin(target: Target, check_mode: bool, reserve: int = MIN_FREE_BYTES) -> bool:
     """Create the empty temporary file of a copy. Return False if the copy exists already. Raises OSError."""
     path, folder = target["path"], os.path.dirname(target["path"])
     if os.path.lexists(path):
@@ -90,7 +90,7 @@ def begin(target: Target, check_mode: bool) -> bool:
         return False
     if not check_mode:
         discard(path)
-    check_room(path, target["size"])
+    check_room(path, target["size"], reserve)
     if not check_mode:
         if not os.path.isdir(folder):
             os.mkdir(folder)
@@ -100,13 +100,12 @@ def begin(target: Target, check_mode: bool) -> bool:
     return True
 
 
-def check_room(path: str, size: int) -> None:
-    """Raise OSError if a file of this size would leave too little of its disk free."""
+def check_room(path: str, size: int, reserve: int) -> None:
+    """Raise OSError if a file of this size would leave less than `reserve` bytes of its disk free."""
     _total, _used, free = shutil.disk_usage(next(filter(os.path.isdir, pathlib.Path(path).parents)))
-    if free - size < MIN_FREE_BYTES:
-        raise OSError(
-            f"the disk of {os.path.dirname(path)} has {free / 10**9:.1f} GB free, and a copy must leave 10 GB"
-        )
+    if free - size < reserve:
+        problem = f"a copy must leave {reserve / 10**9:g} GB" if reserve else f"the copy has {size / 10**9:.1f} GB"
+        raise OSError(f"the disk of {os.path.dirname(path)} has {free / 10**9:.1f} GB free, and {problem}")
 
 
 def write(path: str, content: str) -> None:
@@ -155,7 +154,8 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
             content = read(path, parameters["modified"], parameters["offset"], parameters.get("size"))
             return {"changed": False, "content": content}
         if step == "begin":
-            return {"changed": begin(target, check_mode)}
+            reserve = parameters.get("reserve")
+            return {"changed": begin(target, check_mode, MIN_FREE_BYTES if reserve is None else reserve)}
         if not check_mode:
             steps = {
                 "write": lambda: write(path, parameters["content"]),

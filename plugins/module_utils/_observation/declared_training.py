@@ -5,9 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
+
 from .._node import secrets
 from .._node.files import Files
-from .._ringrift import layout
+from .._release.layout import BASE_PYTHON, STORE
+from .._ringrift import layout, metrics
 from .._training import records, runner, startup
 from . import work_folders
 from .schema import TrainingService
@@ -15,12 +19,13 @@ from .schema import TrainingService
 
 def service(files: Files) -> TrainingService | None:
     """Return the declared training, if the node has one. Raises ValueError."""
-    entry: records.Entry | None = records.load(files.text(records.ENTRY))
+    entry = records.entry_of(files.text(records.ENTRY))
     if entry is None:
         return None
     # The runner writes its state before it exits.
     processes, path = startup.processes(entry, f"{files.root}/proc"), records.work_folder(entry)
     state = records.state_of(entry, files.text(f"{entry['base']}/{records.STATE}"))
+    # Release 4.0.0 has stored these texts without masking them.
     state.update({"error": secrets.mask_text(state["error"]), "rejection": secrets.mask_text(state["rejection"])})
     command = runner.loop_command(state["version"] or entry["version"], path)
     work = work_folders.read(files, path, f"{path}/{layout.METRICS}", command)
@@ -36,8 +41,28 @@ def service(files: Files) -> TrainingService | None:
         "last_lines": [],
         "is_enabled": startup.is_enabled(entry, files),
         "work": {**work, "placement": entry["placement"]},
-        "declared": {"entry": entry, "state": state, "is_stopped_by_hand": files.exists(records.STOP)},
+        "declared": {
+            "entry": entry,
+            "state": state,
+            "is_stopped_by_hand": files.exists(records.STOP),
+            "first_network": metrics.first_network(files.bytes(f"{path}/{layout.METRICS}") or b""),
+            "write_error": _write_error(files) if processes else "",
+        },
     }
+
+
+def _write_error(files: Files) -> str:
+    """Return the runner's error. Any user can create a file of that name, so only root's counts."""
+    with contextlib.suppress(OSError):
+        if os.lstat(files.real(records.WRITE_ERROR)).st_uid == 0:
+            return (files.text(records.WRITE_ERROR) or "")[: work_folders.TEXT_LENGTH]
+    return ""
+
+
+def has_environment(files: Files, checkout: str) -> bool:
+    """Return whether the trainings beside an orchestrator's folder have a finished environment."""
+    roots = (checkout, os.path.dirname(checkout))
+    return any(files.glob(f"{root}{records.BASE_SUFFIX}/{STORE}/*/{BASE_PYTHON}") for root in roots)
 
 
 def is_former_folder(files: Files, path: str) -> bool:

@@ -149,6 +149,8 @@ class Disk(t.TypedDict):
     read_only: list[str]
     # The orchestrator's folders that grow. They are only measured on a disk that is filling up.
     folders: dict[str, FolderSize]
+    # A declared training needs no further room for an environment.
+    has_training_environment: bool
 
 
 class Gpu(t.TypedDict):
@@ -614,6 +616,10 @@ class DeclaredTraining(t.TypedDict):
     entry: Entry
     state: State
     is_stopped_by_hand: bool
+    # The digest of the network from which its metrics start. It is empty if that is unknown.
+    first_network: str
+    # Why the runner can't write its state or its log.
+    write_error: str
 
 
 class TrainingService(t.TypedDict):

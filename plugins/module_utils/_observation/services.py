@@ -30,7 +30,8 @@ def probe(node: ObservedNode) -> list[TrainingService]:
     services, declared = [own] if own else [], own["declared"] if own else None
     for role, process in training_services.running(node.procfs):
         unit = procfs.unit_of(process.cgroup)
-        if not (declared and startup.is_own_loop(declared["entry"], process.argv or ())):
+        is_declared = declared is not None and startup.is_own_loop(declared["entry"], process.argv or ())
+        if not (is_declared or startup.is_move_trial(process.argv or ())):
             services.append(_service(node, role, unit if unit in units else None, process))
     for process in training_services.waiting_supervisors(node.procfs):
         services.append({**_service(node, "loop", None, process), "pid": None, "started_at": None, "is_active": True})

@@ -13,6 +13,7 @@ import time
 
 from .._node.records import empty_record
 from .._ringrift.layout import DATA_FOLDERS, GROWING_FOLDERS, HALT_FILES
+from . import declared_training
 from .observed_node import ObservedNode
 from .schema import Disk, FolderSize
 
@@ -25,7 +26,7 @@ TIMEOUT = FOLDER_TIMEOUT * (len(DATA_FOLDERS) + 3)
 
 def disk(node: ObservedNode) -> Disk:
     """Return the usage of the fullest file system. A folder that can't be read is recorded as the probe's error."""
-    path = node.path or node.files.expand(str(node.parameters.get("path") or "/"))
+    path = checkout = node.path or node.files.expand(str(node.parameters.get("path") or "/"))
     while path not in ("", "/") and _is_absent(node.files.real(path)):
         path = path.rpartition("/")[0]
     usages, failures = [], []
@@ -49,7 +50,8 @@ def disk(node: ObservedNode) -> Disk:
         node.run_with_timeout("disk", functools.partial(_add_sizes, node, growing, folders), None, FOLDER_TIMEOUT)
         # The sizes are only evidence, so the probe is complete without them.
         node.errors.pop("disk", None)
-    return {**fullest, "read_only": read_only, "folders": dict(folders)}
+    has_environment = not failures and declared_training.has_environment(node.files, checkout)
+    return {**fullest, "read_only": read_only, "folders": dict(folders), "has_training_environment": has_environment}
 
 
 def _add_sizes(node: ObservedNode, paths: dict[str, str], sizes: dict[str, FolderSize]) -> None:
@@ -104,6 +106,7 @@ def _usage(node: ObservedNode, path: str) -> Disk | None:
         else None,
         "read_only": [path] if statistics.f_flag & os.ST_RDONLY else [],
         "folders": {},
+        "has_training_environment": False,
     }
 
 

@@ -17,7 +17,7 @@ import typing as t
 from .._node import secrets
 from .._node.files import Files
 from .._node.records import empty_record
-from .._ringrift import layout
+from .._ringrift import layout, metrics
 from .observed_node import ObservedNode
 from .schema import DiscardedIteration, WorkFolder
 
@@ -99,8 +99,8 @@ def _last_row(files: Files, metrics_path: str) -> int | None:
     """Return the last iteration in the metrics: 0 if they have none, and None if they can't be read."""
     if not files.size(metrics_path):
         return 0
-    numbers = (_number(_record(line).get("iteration")) for line in files.tail(metrics_path, 2, METRICS_TAIL_BYTES))
-    return max(filter(None, numbers), default=None)
+    rows = metrics.valid_rows(files.tail(metrics_path, 2, METRICS_TAIL_BYTES))
+    return max((row.iteration for row in rows if row.iteration), default=None)
 
 
 def _discarded(record: t.Mapping[str, t.Any]) -> DiscardedIteration | None:

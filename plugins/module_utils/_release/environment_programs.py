@@ -23,9 +23,10 @@ def version(name):
 print(json.dumps({name: version(name) for name in names}))
 """
 
-# This makes one step of an optimizer, and prints the device that has made it. Its argument is `cpu`, `cuda`, or `busy`
-# for a GPU that it must leave to a job. PyTorch may find a GPU, and still lack code for it, be unable to use the
-# installed NumPy, or need a function of Python that only an optimizer loads.
+# This makes one step of an optimizer, and prints the device that has made it. Its argument is `cpu`, `cuda`, `busy` for
+# a GPU that it must leave to a job, or ONLY_CUDA, with which a taken GPU is an error too. PyTorch may find a GPU, and
+# still lack code for it, be unable to use the installed NumPy, or need a function that only an optimizer loads.
+ONLY_CUDA = "only-cuda"
 OPTIMIZER_STEP = """
 import importlib.util, re, sys, warnings
 def step(device):
@@ -36,7 +37,8 @@ def step(device):
     if not numpy.allclose(weights.detach().cpu().numpy(), -1):
         sys.exit("the result is wrong")
 def is_taken(error):
-    return re.search("out of memory|ALLOC_FAILED|CUBLAS_STATUS_NOT_INITIALIZED|busy or unavailable", str(error))
+    pattern = "out of memory|ALLOC_FAILED|CUBLAS_STATUS_NOT_INITIALIZED|busy or unavailable"
+    return sys.argv[1] != "only-cuda" and re.search(pattern, str(error))
 device = sys.argv[1]
 if device != "cpu" or importlib.util.find_spec("torch"):
     import torch, numpy
@@ -47,7 +49,7 @@ if device != "cpu" or importlib.util.find_spec("torch"):
     reason = "".join(f": {warning.message}" for warning in caught[:1])
     if is_missing and not is_taken(reason):
         sys.exit(f"PyTorch {torch.__version__} in {torch.__path__[0]} finds no GPU{reason}")
-    device = "cuda" if device == "cuda" and not is_missing else "cpu"
+    device = "cuda" if device.endswith("cuda") and not is_missing else "cpu"
     try:
         step(device)
     except RuntimeError as error:

@@ -49,7 +49,11 @@ class Installation(t.TypedDict):
 
 
 def run(
-    installation: Installation, credential: str | None, only_clones: bool = False, store: str = ""
+    installation: Installation,
+    credential: str | None,
+    only_clones: bool = False,
+    store: str = "",
+    training_variables: t.Mapping[str, str] | None = None,
 ) -> dict[str, object]:
     """Return the result of the module `orchestrator_install`.
 
@@ -67,7 +71,8 @@ def run(
             if is_due and only_clones:
                 _get_code(installation, credential, lock)
                 return {"changed": True}
-            notes = _install(installation, credential, lock, folder / (store or STORE)) if is_due else []
+            environments = folder / (store or STORE)
+            notes = _install(installation, credential, lock, environments, training_variables) if is_due else []
         sentence = describe(Repository(str(root)).git("rev-parse", "HEAD"), str(root))
     except (ReleaseError, OSError, UnicodeError) as exc:
         default: FailureCause = "folder" if isinstance(exc, PermissionError) else "other"
@@ -88,7 +93,13 @@ def _is_finished(root: pathlib.Path, folder: pathlib.Path) -> bool:
     return has_parts and not (root / UNFINISHED).exists()
 
 
-def _install(installation: Installation, credential: str | None, lock: int, store: pathlib.Path) -> list[Change]:
+def _install(
+    installation: Installation,
+    credential: str | None,
+    lock: int,
+    store: pathlib.Path,
+    training_variables: t.Mapping[str, str] | None,
+) -> list[Change]:
     """Install, and return what the report has to add."""
     root, folder = pathlib.Path(installation["root"]), pathlib.Path(installation["folder"])
     marker = root / UNFINISHED
@@ -111,6 +122,7 @@ def _install(installation: Installation, credential: str | None, lock: int, stor
         installation["pythons"],
         installation["is_python_named"],
         installation["gpus"],
+        training_variables,
     )
     environment = new_environment.build(store, recipe)
     new_environment.hide_link(Repository(str(folder)))

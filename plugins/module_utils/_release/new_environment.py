@@ -61,6 +61,8 @@ class Recipe(t.NamedTuple):
     # The operator has chosen the interpreter, so no other one may be used.
     is_python_named: bool
     gpus: Gpus
+    # A declared training has its own variables for the test, and gets another environment for other GPUs.
+    training_variables: t.Mapping[str, str] | None = None
 
 
 class Environment(t.NamedTuple):
@@ -99,8 +101,10 @@ def read_packages(names: t.Iterable[str], read_file: ReadFile, folder: str) -> P
 def path_of(store: pathlib.Path, recipe: Recipe) -> pathlib.Path:
     """Return where the environment of a recipe is built."""
     base = pythons.choose(recipe.pythons, recipe.required_python, recipe.is_python_named)
-    inputs = json.dumps([recipe.packages, base or recipe.required_python], sort_keys=True)
-    return store / hashlib.sha256(inputs.encode()).hexdigest()[:12]
+    inputs: list[object] = [recipe.packages, base or recipe.required_python]
+    if recipe.training_variables is not None and recipe.gpus["are_needed"]:
+        inputs.append(recipe.gpus["hardware"])
+    return store / hashlib.sha256(json.dumps(inputs, sort_keys=True).encode()).hexdigest()[:12]
 
 
 def is_finished(path: pathlib.Path) -> bool:
@@ -268,7 +272,9 @@ class _Builder(t.NamedTuple):
     def _python(self, program: str, problem: str, *arguments: str) -> str:
         """Return the last line that a program prints."""
         argv = [str(self.path / "bin/python"), "-c", program, *arguments]
-        return self.programs.run(argv, "pytorch", problem, _TIMEOUT).rpartition("\n")[2]
+        own = self.recipe.training_variables
+        programs = self.programs if own is None else Programs(self.programs.lock, own, inherits_variables=False)
+        return programs.run(argv, "pytorch", problem, _TIMEOUT).rpartition("\n")[2]
 
 
 def _write_lines(path: pathlib.Path, lines: t.Iterable[str]) -> None:

@@ -66,10 +66,12 @@ class Programs(t.NamedTuple):
 
     lock: int
     variables: t.Mapping[str, str]
+    inherits_variables: bool = True
 
     def run(self, argv: t.Sequence[str], cause: FailureCause, problem: str, timeout: float, folder: str = "/") -> str:
         """Return the output of a program. Raises InstallationError, with `cause` unless the output shows another."""
-        inherited = {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}
+        usual = os.environ if self.inherits_variables else {}
+        inherited = {name: value for name, value in usual.items() if not name.startswith("PYTHON")}
         try:
             result = subprocess.run(
                 argv,

@@ -76,8 +76,14 @@ WINDOW_OPTION, WINDOW = "--train-window", 10
 ITERATIONS_OPTION, MODEL_OPTION, CHECK_OPTION = "--iterations", "--model", "--check-files"
 # The number counts from where the loop resumes. It exits with the status below if it refuses its files.
 ONE_ITERATION, REFUSED_FILES = (ITERATIONS_OPTION, "1", "--no-self-heal"), 78
-# Its export needs at least three games, and a budget of 64.
-TRIAL_OPTIONS = ("--games-per-iter", "3", "--selfplay-budget", "64", "--skip-quality-check")
+# These give the shortest iteration. The export needs at least three games and a budget of 64, and so few games prove
+# nothing about quality.
+TRIAL_OPTIONS = (
+    "--games-per-iter", "3", "--selfplay-budget", "64", "--epochs", "1", "--eval-budget", "64",
+    "--skip-quality-check", "--skip-probes",
+)  # fmt: skip
+# The loop saves the state of its evaluation after each game, and sends its heartbeat with this program.
+EVALUATION_FILES, HEARTBEAT_PROGRAM = "iter_*_eval_*.json", "aws"
 # The data in this folder is not part of the work folder.
 SUPPLEMENT_OPTION = "--supplemental-data-dir"
 # RingRift kills processes whose command lines have one of these.

@@ -5,23 +5,18 @@
 
 from __future__ import annotations
 
-import contextlib
-import hashlib
-import itertools
+import glob
 import json
-import os
-import shutil
 import typing as t
 from base64 import b64decode
 
 from .._node import files, maintenance, training_services, users
 from .._node.files import Files
-from .._node.privileges import acting_as
 from .._observation import declared_training
-from .._ringrift import layout
-from .._training import records, startup
-from .._training.records import Entry
-from . import code
+from .._training import records, runner, startup, variables
+from .._training.records import Entry, State, Version
+from .._training.variables import Variables
+from . import code, incoming
 
 
 class Refusal(Exception):
@@ -31,17 +26,21 @@ class Refusal(Exception):
 def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
     """Return the result of the module `training`. It has the training as a check would report it afterwards."""
     step, entry = parameters["step"], t.cast(Entry, parameters["entry"])
+    own: Variables = json.loads(b64decode(parameters["variables"])) if parameters.get("variables") else {}
     steps: dict[str, t.Callable[[], t.Mapping[str, object] | None]] = {
-        "install": lambda: code.install(entry, parameters["installation"], parameters.get("credential")),
-        "prepare": lambda: {"keeps_folder": _prepare(entry, parameters["size"], parameters["sha256"])},
-        "start": lambda: _start(entry, b64decode(parameters["runner"])),
+        "install": lambda: code.install(entry, parameters["installation"], parameters.get("credential"), own),
+        "prepare": lambda: {"keeps_folder": incoming.prepare(entry, parameters["saved_set"])},
+        "prove": lambda: {"state": _prove(entry, parameters["first_state"], parameters["keeps_folder"], own)},
+        "start": lambda: _start(entry, b64decode(parameters["runner"]), parameters.get("first_state"), own),
         "stop": lambda: _stop(entry, parameters["at_once"]),
         "remove": lambda: _remove(entry),
         "inspect": lambda: None,
     }
     try:
-        if step not in ("install", "inspect"):
-            _check(entry)
+        if step != "inspect" and maintenance.read() is not None:
+            raise Refusal("the node is in maintenance")
+        if step in ("start", "stop", "remove"):
+            _check_placement(entry)
         result = steps[step]() or {}
         return {"changed": False, **result, "service": declared_training.service(Files())}
     except (LookupError, OSError, ValueError, Refusal) as error:
@@ -49,14 +48,12 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, objec
 
 
 def _current() -> Entry | None:
-    return t.cast("Entry | None", records.load(Files().text(records.ENTRY)))
+    return records.entry_of(Files().text(records.ENTRY))
 
 
-def _check(entry: Entry) -> None:
-    """Raise Refusal if the node has gone into maintenance, or another run has given it a training."""
+def _check_placement(entry: Entry) -> None:
+    """Raise Refusal if another run has given the node a training."""
     current = _current()
-    if maintenance.read() is not None:
-        raise Refusal("the node is in maintenance")
     if current and current["placement"] != entry["placement"]:
         raise Refusal(f"another run has started the training {current['name']} on the node")
 
@@ -65,48 +62,46 @@ def _write(entry: Entry) -> None:
     files.write(records.ENTRY, json.dumps(entry, indent=2).encode(), 0o644)
 
 
-def _prepare(entry: Entry, size: int, digest: str) -> bool:
-    """Return whether the work folder continues the saved metrics. Otherwise, make room for the saved files."""
-    incoming = f"{entry['base']}/{records.INCOMING}"
-    with acting_as(users.ids_of(entry["user"])):
-        shutil.rmtree(incoming, ignore_errors=True)
-        with (
-            contextlib.suppress(FileNotFoundError),
-            open(f"{records.work_folder(entry)}/{layout.METRICS}", "rb") as rows,
-        ):
-            if rows.peek(1) and hashlib.sha256(rows.read(size)).hexdigest() == digest:
-                return True
-        os.mkdir(incoming)
-    return False
+def _prove(entry: Entry, state: State, keeps_folder: bool, own: Variables) -> State:
+    """Return the state after the trial of a training that still runs elsewhere."""
+    work = records.work_folder(entry) if keeps_folder else f"{entry['base']}/{records.INCOMING}"
+    return code.as_user(entry["user"], runner.MoveTrial(entry, state, work, variables.of_image(entry), own).prove)
 
 
-def _start(entry: Entry, runner: bytes) -> None:
+def _start(entry: Entry, program: bytes, first_state: State | None, own: Variables) -> None:
     """Write the entry, and start the runner. One that runs takes the entry after its iteration."""
-    current = _current()
-    loops = (process for role, process in training_services.running() if role == "loop")
-    if not current and (loop := next(loops, None)):
-        raise Refusal(f"another training loop runs on the node, with PID {loop.pid}")
+    current, state_file = _current(), f"{entry['base']}/{records.STATE}"
     if not current:
-        _take_incoming(entry)
+        _refuse_other_loop()
+        incoming.take(entry)
+    if first_state:
+        files.write(state_file, json.dumps(first_state).encode(), 0o644, users.ids_of(entry["user"]))
     files.make_folders(records.FOLDER)
-    files.write(f"{records.FOLDER}/{records.RUNNER}", runner, 0o644)
+    if own:
+        files.write(variables.path_of(variables.digest(own)), json.dumps(own).encode(), 0o600)
+    # A runner whose program is replaced leaves the next iteration to the new one.
+    if Files().bytes(f"{records.FOLDER}/{records.RUNNER}") != program:
+        files.write(f"{records.FOLDER}/{records.RUNNER}", program, 0o644)
     _write(entry)
     files.remove(records.STOP)
     startup.enable(entry)
     startup.start(entry)
-    state = records.state_of(entry, Files().text(f"{entry['base']}/{records.STATE}"))
-    code.delete_unused(entry, [state["version"], current["version"] if current else None])
+    state = records.state_of(entry, Files().text(state_file))
+    needed = [entry["version"], state["version"], state["trusted"], current["version"] if current else None]
+    code.delete_unused(entry, needed)
+    _delete_variables(except_for=filter(None, needed))
 
 
-def _take_incoming(entry: Entry) -> None:
-    """Make the uploaded files the work folder. An earlier one gets a number."""
-    incoming, work = f"{entry['base']}/{records.INCOMING}", records.work_folder(entry)
-    with acting_as(users.ids_of(entry["user"])):
-        if os.path.isdir(incoming):
-            if os.path.lexists(work):
-                names = (f"{work}.{number}" for number in itertools.count(1))
-                os.rename(work, next(name for name in names if not os.path.lexists(name)))
-            os.rename(incoming, work)
+def _refuse_other_loop() -> None:
+    for role, process in training_services.running():
+        if role == "loop":
+            raise Refusal(f"another training loop runs on the node, with PID {process.pid}")
+
+
+def _delete_variables(except_for: t.Iterable[Version] = ()) -> None:
+    kept = {variables.path_of(version["variables"]) for version in except_for}
+    for path in set(glob.glob(variables.path_of("*"))) - kept:
+        files.remove(path)
 
 
 def _stop(entry: Entry, at_once: bool) -> None:
@@ -122,6 +117,7 @@ def _remove(entry: Entry) -> None:
     if startup.processes(entry):
         raise Refusal("the training has been started again")
     startup.disable(entry)
+    _delete_variables()
     for path in (f"{records.FOLDER}/{records.RUNNER}", records.ENTRY, records.STOP):
         files.remove(path)
     files.remove_empty_folder(records.FOLDER)

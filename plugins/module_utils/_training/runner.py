@@ -3,54 +3,55 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs a declared training, one iteration at a time. It needs no controller, and acts only on its own node.
 
-It reads its entry again between iterations, and only changes the code or the options there. It exits once the training
-is finished, has failed, or is to stop.
+The runner reads its entry again between iterations, and only changes the version there. It exits once the training is
+finished, has failed, or is to stop.
 """
 
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import hashlib
 import json
 import os
-import pwd
-import re
-import shutil
-import signal
-import subprocess
 import time
 import typing as t
 from pathlib import Path
 
-from .._ringrift import layout
-from . import records
-from .records import Entry, Version
+from .._release import environment_programs
+from .._ringrift import layout, metrics
+from . import records, supervision, trial, variables
+from .records import Entry, FailureKind, State, Version
+from .variables import Variables
 
-#: A declared training stops after this many iterations in a row without a result.
+#: A declared training stops, or returns to the version that has worked, after this many failed iterations in a row.
 MAX_FAILURES = 3
-RETRY_SECONDS, POLL_SECONDS, LOG_BYTES = 30.0, 1.0, 64 * 1024
+RETRY_SECONDS, POLL_SECONDS = 30.0, 1.0
+# The tests of CUDA and of the work folder each have this many seconds.
+TEST_SECONDS = 300.0
 # RingRift's worker claims nothing while a command line has `train_`. This process ends with the runner.
 CORDON = "ringrift-p2p-train_runner/cat"
-_ERROR = re.compile(r"\b(ERROR|CRITICAL)\b|\w(Error|Exception):|: error: ")
 
 
 def loop_command(version: Version, work: str, folder: str | None = None, *options: str) -> list[str]:
     """Return the command line for one iteration from the best network in `work`. `folder` is another work folder."""
-    program = [f"{version['code']}/venv/bin/python", f"{version['code']}/{layout.TRAINING_LOOP}"]
+    program = [_python(version), f"{version['code']}/{layout.TRAINING_LOOP}"]
     places = [layout.MODEL_OPTION, f"{work}/{layout.BEST_NETWORK}", layout.WORK_FOLDER_OPTION, folder or work]
     return [*program, *places, *layout.ONE_ITERATION, *version["options"], *options]
 
 
+def _python(version: Version) -> str:
+    return f"{version['code']}/venv/bin/python"
+
+
 def _text(path: Path) -> str | None:
     with contextlib.suppress(FileNotFoundError):
-        return path.read_text(encoding="utf-8")
+        return path.read_text(encoding="utf-8", errors="replace")
     return None
 
 
-def _entry() -> Entry | None:
-    """Return the entry, or None if the training is to stop."""
-    entry: Entry | None = records.load(_text(Path(records.ENTRY)))
+def active_entry() -> Entry | None:
+    """Return the node's entry, or None if the training is to stop."""
+    entry = records.entry_of(_text(Path(records.ENTRY)))
     return None if entry is None or entry["is_stopping"] or os.path.lexists(records.STOP) else entry
 
 
@@ -63,155 +64,244 @@ def _replace(path: Path, content: bytes) -> None:
     temporary.replace(path)
 
 
-class Runner:
-    """The training of one placement. Its programs inherit `lock`, so one that outlives it delays the next runner."""
+@contextlib.contextmanager
+def as_root() -> t.Iterator[None]:
+    """Use root's rights for the duration of the block, if the process has kept them."""
+    _real, effective, saved = os.getresuid()
+    os.seteuid(saved)
+    try:
+        yield
+    finally:
+        os.seteuid(effective)
 
-    def __init__(self, entry: Entry, lock: int) -> None:
+
+class Runner:
+    """The training of one placement. Its programs inherit `lock`. `image` has the variables of a container's image."""
+
+    def __init__(self, entry: Entry, lock: int, image: Variables | None = None) -> None:
         self.base, self.work = Path(entry["base"]), Path(records.work_folder(entry))
         self.state = records.state_of(entry, _text(self.base / records.STATE))
-        self._log, self._lock = Path(records.log_file(entry)), lock
+        self._scratch, self._log = self.base / records.TRIAL, Path(records.log_file(entry))
+        self._user, self._lock, self._image = entry["user"], lock, image or {}
 
-    def run(self) -> None:
-        """Work until there is nothing left to do. Raises OSError."""
-        while (entry := _entry()) and entry["placement"] == self.state["placement"]:
+    def run(self, may_continue: t.Callable[[], bool] = lambda: True) -> None:
+        """Work until there is nothing left to do. Raises OSError, after which it can be called again."""
+        while (entry := active_entry()) and entry["placement"] == self.state["placement"]:
+            self._store_state()
             self._repair_promotion()
-            version = self.state["version"]
-            if self._last_row().get("iteration", 0) >= entry["iterations"]:
+            if not may_continue() or self._finished_iteration() >= entry["iterations"]:
                 return
-            if records.is_pending(entry, self.state):
-                self._try(entry["version"])
-            elif version is None or self.state["error"]:
-                return
+            untried, version = records.untried_version(entry, self.state), self.state["version"]
+            if untried:
+                pause = self._try_on_gpu(untried, entry)
+            elif version and not self.state["error"]:
+                pause = self._iterate(version)
             else:
-                self._iterate(version)
-            _replace(self.base / records.STATE, json.dumps(self.state).encode())
-            if self.state["failures"] and not self.state["error"]:
-                time.sleep(RETRY_SECONDS)
+                return
+            self._store_state()
+            time.sleep(pause)
 
-    def _last_row(self) -> dict[str, t.Any]:
-        """Return the last row that can be read. The loop refuses a damaged one itself."""
-        for line in reversed((_text(self.work / layout.METRICS) or "").splitlines()):
-            with contextlib.suppress(TypeError, ValueError):
-                return dict(json.loads(line))
-        return {}
+    def try_again(self) -> None:
+        """Give a training that has failed another chance. A reboot may have removed the cause."""
+        if self.state["error"]:
+            self._forget_failures()
+            self.state.update({"error": "", "rejected": None, "rejection": ""})
+
+    def _store_state(self) -> None:
+        _replace(self.base / records.STATE, json.dumps(self.state).encode())
+
+    def _note(self, text: str) -> None:
+        supervision.note(self._log, text)
+
+    # --- iterations ---
+
+    def _last_row(self) -> metrics.Row | None:
+        return next(metrics.valid_rows(reversed((_text(self.work / layout.METRICS) or "").splitlines())), None)
+
+    def _finished_iteration(self) -> int:
+        row = self._last_row()
+        return row.iteration if row else 0
 
     def _repair_promotion(self) -> None:
         """Finish a promotion. The loop writes its row before it replaces the best network."""
         row, best = self._last_row(), self.work / layout.BEST_NETWORK
-        with contextlib.suppress(FileNotFoundError, KeyError):
-            digest = row["training"]["evaluation_identity"]["candidate"]
-            if row["promoted"] and hashlib.sha256(best.read_bytes()).hexdigest() != digest:
-                candidate = best.with_name(f"{layout.CANDIDATE_PREFIX}{row['iteration']:03}.pth").read_bytes()
-                if hashlib.sha256(candidate).hexdigest() == digest:
+        with contextlib.suppress(FileNotFoundError):
+            if row and row.is_promoted and hashlib.sha256(best.read_bytes()).hexdigest() != row.network:
+                candidate = best.with_name(f"{layout.CANDIDATE_PREFIX}{row.iteration:03}.pth").read_bytes()
+                if hashlib.sha256(candidate).hexdigest() == row.network:
                     _replace(best, candidate)
 
-    def _iterate(self, version: Version) -> None:
-        """Run one iteration. Only a new row shows its success, because a failed one also exits with 0."""
-        before = self._last_row()
-        status, error = self._execute(version, loop_command(version, str(self.work)))
-        self.state["failures"] = 0 if self._last_row() != before else self.state["failures"] + 1
-        if status == layout.REFUSED_FILES:
-            self.state["error"] = f"the loop refuses its files: {error}"
-        elif self.state["failures"] >= MAX_FAILURES:
-            self.state["error"] = f"{MAX_FAILURES} iterations in a row have failed: {error}"
+    def _iterate(self, version: Version) -> float:
+        """Run one iteration if the GPU works, and return the pause that should follow."""
+        self.state["gpu_error"] = self._gpu_error(version)
+        if self.state["gpu_error"]:
+            return RETRY_SECONDS / 2
+        self._store_state()
+        before, kills, watch = self._last_row(), supervision.oom_kills(), supervision.HangWatch(self.work)
+        self._note(f"starting an iteration after {self._finished_iteration()}, on the commit {version['commit'][:7]}")
+        status, error = self._execute(version, loop_command(version, str(self.work)), watch.poll)
+        # Only a new row shows success, because a failed iteration also exits with 0.
+        if self._last_row() not in (before, None):
+            self.state.update({"trusted": version, "failures": 0, "failure": "", "failure_kind": ""})
+            self._note(f"finished iteration {self._finished_iteration()}")
+            return 0.0
+        if watch.has_hung:
+            self._count_failure(version, "hang", f"the loop wrote nothing for {supervision.STALL_SECONDS / 3600:g} h")
+            return 0.0
+        self._count_failure(version, *_failure(status, error, kills))
+        return 0.0 if self.state["error"] else RETRY_SECONDS
 
-    def _try(self, version: Version) -> None:
-        """Use a version if it accepts its options and the work folder, and passes its trial."""
-        current = self.state["version"]
-        if current is None or self.state["error"]:
-            self._forget_failures()
-        status, error = self._execute(version, loop_command(version, str(self.work), None, layout.CHECK_OPTION))
-        rejection = f"the loop refuses its options or its files: {error}" if status else ""
-        if not rejection and current != {**version, "attempt": current["attempt"] if current else ""}:
-            rejection = self._trial(version)
-        if _entry() is None:
-            # The trial may have been cut short.
+    def _count_failure(self, version: Version, kind: FailureKind, failure: str) -> None:
+        """Record a failed iteration. After the last one, return to the trusted version, or give up."""
+        self.state.update({"failures": self.state["failures"] + 1, "failure": failure, "failure_kind": kind})
+        self._note(f"the iteration has failed: {failure}")
+        if kind != "files" and self.state["failures"] < MAX_FAILURES:
             return
-        self.state.update({"rejected": version if rejection else None, "rejection": rejection})
-        if not rejection:
-            self._forget_failures()
-            self.state.update({"version": version, "failures": 0, "error": ""})
-
-    def _trial(self, version: Version) -> str:
-        """Play a few games in a scratch folder, and return the error if the loop can't export them."""
-        folder = self.base / records.TRIAL
-
-        def has_data() -> bool:
-            return any(layout.DATA_FILE.fullmatch(path.name) for path in folder.glob("*"))
-
-        shutil.rmtree(folder, ignore_errors=True)
-        command = loop_command(version, str(self.work), str(folder), *layout.TRIAL_OPTIONS)
-        _status, error = self._execute(version, command, lambda: has_data() or _entry() is None)
-        has_passed = has_data()
-        shutil.rmtree(folder, ignore_errors=True)
-        return "" if has_passed else f"the trial has failed: {error}"
+        reason = failure if kind == "files" else f"{MAX_FAILURES} iterations in a row have failed: {failure}"
+        trusted = self.state["trusted"]
+        if trusted is None or records.is_same(trusted, version):
+            self.state["error"] = reason
+            return
+        self._forget_failures()
+        self.state.update({"version": trusted, "rejected": version, "rejection": reason})
+        self._note(f"returning to the version that has worked, on the commit {trusted['commit'][:7]}")
 
     def _forget_failures(self) -> None:
-        """Move the loop's record of failures aside. With three of them, it would not play again."""
+        """Reset the count of failures, and move the loop's own aside. With three of them, it would not play again."""
         record = self.work / f"{layout.METRICS}{layout.SKIP_SUFFIX}"
         with contextlib.suppress(FileNotFoundError):
             record.rename(f"{record}.{int(time.time())}")
+        self.state.update({"failures": 0, "failure": "", "failure_kind": ""})
+
+    # --- trials ---
+
+    def _try_on_gpu(self, version: Version, entry: Entry) -> float:
+        """Try a version unless the machine's GPU fails, and return the pause that should follow."""
+        error, in_use = self._gpu_error(version), self.state["version"]
+        if error and in_use and in_use["gpus"] and not self._gpu_error(in_use):
+            # The fault is in the new version, unless the GPU has only just become ready.
+            self._record_trial(version, entry, self._gpu_error(version) or self._trial_error(version))
+            error = ""
+        elif not error:
+            self.state["gpu_error"] = ""
+            self._store_state()
+            self._record_trial(version, entry, self._trial_error(version))
+        self.state["gpu_error"] = error
+        return RETRY_SECONDS / 2 if error else 0.0
+
+    def _is_cancelled(self) -> bool:
+        return active_entry() is None
+
+    def _record_trial(self, version: Version, entry: Entry, error: str) -> None:
+        if self._is_cancelled():
+            return
+        state, is_declared = self.state, version == entry["version"]
+        if is_declared:
+            state.update({"rejected": version if error else None, "rejection": error})
+        if not error:
+            self._forget_failures()
+            state.update({"version": version, "error": ""})
+        elif state["version"] is None:
+            has_fallback = is_declared and state["trusted"] and not records.is_same(state["trusted"], version)
+            state["error"] = "" if has_fallback else error
+        self._note(error or "the trial has passed")
+
+    def _trial_error(self, version: Version) -> str:
+        """Return why a version can't continue the training, or an empty string."""
+        self._note(f"starting the trial of the commit {version['commit'][:7]}")
+        if self.state["version"] is None or self.state["error"]:
+            self._forget_failures()
+        check = loop_command(version, str(self.work), None, layout.CHECK_OPTION)
+        if error := self._test(version, check):
+            return f"the loop refuses its options or its files: {error}"
+        if records.is_same(version, self.state["version"]):
+            return ""
+        with trial.scratch_folder(self._scratch):
+            error = self._play_trial(version)
+            error = trial.network_problem(self._scratch, self.work / layout.BEST_NETWORK) or error
+        return f"the trial has failed: {error}" if error else ""
+
+    def _play_trial(self, version: Version) -> str:
+        clock, kills = supervision.Stopwatch(), supervision.oom_kills()
+
+        def is_over() -> bool:
+            return trial.has_passed(self._scratch) or clock.seconds() >= trial.TRIAL_SECONDS or self._is_cancelled()
+
+        command = loop_command(version, str(self.work), str(self._scratch), *layout.TRIAL_OPTIONS)
+        status, error = self._execute(version, command, is_over, self._scratch)
+        if trial.has_passed(self._scratch):
+            return ""
+        if clock.seconds() >= trial.TRIAL_SECONDS:
+            return f"it has not reached its evaluation within {trial.TRIAL_SECONDS / 60:g} min"
+        return _failure(status, error, kills)[1]
+
+    # --- programs ---
+
+    def _gpu_error(self, version: Version) -> str:
+        """Return why CUDA does not work in an environment that was built for a GPU. The loop would use the CPU."""
+        command = [_python(version), "-c", environment_programs.OPTIMIZER_STEP, environment_programs.ONLY_CUDA]
+        error = self._test(version, command) if version["gpus"] else ""
+        return f"CUDA does not work: {error}" if error else ""
+
+    def _test(self, version: Version, command: list[str]) -> str:
+        """Run a short program, and return its error."""
+        clock = supervision.Stopwatch()
+        status, error = self._execute(version, command, lambda: clock.seconds() >= TEST_SECONDS)
+        if status and clock.seconds() >= TEST_SECONDS:
+            return f"the test has not finished within {TEST_SECONDS:g} s"
+        return error if status else ""
+
+    def _own_variables(self, version: Version) -> Variables:
+        if not version["variables"]:
+            return {}
+        with as_root():
+            return t.cast(Variables, json.loads(Path(variables.path_of(version["variables"])).read_bytes()))
 
     def _execute(
-        self, version: Version, command: list[str], is_over: t.Callable[[], bool] = lambda: False
+        self, version: Version, command: list[str], is_over: t.Callable[[], bool], scratch: Path | None = None
     ) -> tuple[int, str]:
-        """Run the loop until it exits or `is_over`. Return its status, and the lines of its output to quote."""
-        variables = {**os.environ, **layout.LOOP_VARIABLES, "PYTHONPATH": version["code"]}
-        with self._log.open("a+b") as log:
-            start = log.tell()
-            try:
-                process = subprocess.Popen(
-                    command,
-                    stdin=subprocess.DEVNULL,
-                    stdout=log,
-                    stderr=log,
-                    cwd=version["code"],
-                    env=variables,
-                    pass_fds=[self._lock],
-                    start_new_session=True,
-                )
-            except OSError as error:
-                return 1, str(error)
-            while process.poll() is None and not is_over():
-                time.sleep(POLL_SECONDS)
-            # A child of the loop would keep the GPU's memory.
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
-            status = process.wait()
-            log.seek(max(start, os.fstat(log.fileno()).st_size - LOG_BYTES))
-            lines = log.read().decode("utf-8", "replace").strip().splitlines()
-        quoted = list(filter(_ERROR.search, lines))[-2:] or [*lines[-1:], f"its exit status was {status}"]
-        return status, " / ".join(line.strip()[:300] for line in quoted)
+        """Run a program until it exits or `is_over`, and return its status and its error. A trial has `scratch`."""
+        own = self._own_variables(version)
+        values = {**variables.combined(self._user, self._image, own), "PYTHONPATH": version["code"]}
+        program = supervision.Program(
+            command,
+            # The trainer leaves a checkpoint in its working folder.
+            folder=str(scratch or version["code"]),
+            variables=trial.variables(scratch, values) if scratch else values,
+            secret_values=variables.secret_values(self._image, own),
+            lock=self._lock,
+            lifetime=int(2 * trial.TRIAL_SECONDS) + 1 if scratch else 0,
+        )
+        return supervision.run(program, self._log, is_over, POLL_SECONDS)
 
 
-def become(name: str) -> None:
-    """Give this process the rights of a user, with the groups that may own the GPU's devices."""
-    user = pwd.getpwnam(name)
-    if os.geteuid() != user.pw_uid:
-        os.initgroups(name, user.pw_gid)
-        os.setresgid(user.pw_gid, user.pw_gid, user.pw_gid)
-        os.setresuid(user.pw_uid, user.pw_uid, user.pw_uid)
-    os.environ.update(HOME=user.pw_dir, USER=name, LOGNAME=name)
+class MoveTrial(Runner):
+    """Tries a training on a machine that does not have it yet. It starts no iteration, and stores no state."""
+
+    def __init__(self, entry: Entry, state: State, work: str, image: Variables, own: Variables) -> None:
+        super().__init__(entry, -1, image)
+        self.state, self.work, self._scratch = state, Path(work), self.base / records.MOVE_TRIAL
+        self._entry, self._own = entry, own
+
+    def prove(self) -> State:
+        """Return the state with the version that has passed, or with the error. Raises OSError."""
+        while version := records.untried_version(self._entry, self.state):
+            self._record_trial(version, self._entry, self._gpu_error(version) or self._trial_error(version))
+        return self.state
+
+    def _is_cancelled(self) -> bool:
+        return False
+
+    def _own_variables(self, version: Version) -> Variables:
+        return self._own
 
 
-def main() -> int:
-    """Run the node's training, unless another runner does."""
-    entry, folder = _entry(), os.open(records.FOLDER, os.O_RDONLY)
-    if entry is None:
-        return 0
-    try:
-        fcntl.flock(folder, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        return 0
-    become(entry["user"])
-    with (
-        subprocess.Popen([CORDON], executable="cat", stdin=subprocess.PIPE),
-        open(f"{entry['base']}/{records.LOCK}", "ab") as lock,
-    ):
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        while True:
-            # A full disk may keep it from writing its state, and checks report that disk.
-            with contextlib.suppress(OSError):
-                Runner(entry, lock.fileno()).run()
-                return 0
-            time.sleep(RETRY_SECONDS)
+def _failure(status: int, error: str, earlier_oom_kills: int) -> tuple[FailureKind, str]:
+    """Return how a loop has failed, from its exit status and its quoted output."""
+    if supervision.oom_kills() > earlier_oom_kills:
+        return "memory", "the kernel has killed the loop or its trainer for lack of memory (an OOM kill)"
+    if status < 0:
+        return "signal", supervision.describe_signal(-status, earlier_oom_kills)
+    if status == layout.REFUSED_FILES:
+        return "files", f"the loop refuses its files: {error}"
+    return "error" if status else "discarded", error

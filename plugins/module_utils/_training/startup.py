@@ -25,6 +25,8 @@ from .records import Entry
 UNIT = "ringrift-p2p-training.service"
 UNIT_FILE, BOOT_LINK = f"/etc/systemd/system/{UNIT}", f"/etc/systemd/system/multi-user.target.wants/{UNIT}"
 SCRIPT = f"{records.FOLDER}/launch"
+NEEDRESTART_FOLDER = "/etc/needrestart/conf.d"
+NEEDRESTART_EXCEPTION = f"{NEEDRESTART_FOLDER}/ringrift-p2p-training.conf"
 HOOK = f"[ ! -x {SCRIPT} ] || {SCRIPT}  # added by ringrift.p2p\n"
 TIMEOUT = 60.0
 _UNIT = """# Managed by ringrift.p2p; changes made here are replaced.
@@ -37,12 +39,16 @@ StartLimitIntervalSec=0
 WorkingDirectory={folder}
 ExecStart={runner}
 Restart=on-failure
-RestartSec=30
+RestartSec=10
 # The runner outlives a loop that has used up the memory.
 OOMPolicy=continue
 
 [Install]
 WantedBy=multi-user.target
+"""
+_NEEDRESTART = """# Managed by ringrift.p2p; changes made here are replaced.
+# After an automatic update, needrestart would restart the runner in the middle of an iteration.
+$nrconf{override_rc}{qr(^ringrift-p2p-training)} = 0;
 """
 _SCRIPT = """#!/bin/sh
 # Managed by ringrift.p2p; changes made here are replaced.
@@ -72,6 +78,12 @@ def is_own_loop(entry: Entry, argv: t.Sequence[str]) -> bool:
     return is_own_folder and training_services.role_of(argv) == "loop"
 
 
+def is_move_trial(argv: t.Sequence[str]) -> bool:
+    """Return whether a loop's command line is that of the trial before a move, which is no training to report."""
+    folder = training_services.options_of(argv).get(layout.WORK_FOLDER_OPTION, "")
+    return os.path.basename(folder) in (records.MOVE_TRIAL, records.INCOMING)
+
+
 def is_enabled(entry: Entry, node: Files) -> bool:
     """Return whether the runner starts with the machine."""
     if entry["hooks"]:
@@ -88,6 +100,9 @@ def enable(entry: Entry) -> None:
             _edit(path, with_hook)
         return
     files.write(UNIT_FILE, _UNIT.format(**values, base=shlex.quote(entry["base"])).replace("%", "%%").encode(), 0o644)
+    if os.path.isdir(os.path.dirname(NEEDRESTART_FOLDER)):
+        files.make_folders(NEEDRESTART_FOLDER)
+        files.write(NEEDRESTART_EXCEPTION, _NEEDRESTART.encode(), 0o644)
     _run("systemctl", "daemon-reload")
     _run("systemctl", "enable", UNIT)
 
@@ -99,6 +114,8 @@ def disable(entry: Entry) -> None:
     if not entry["hooks"]:
         files.remove(BOOT_LINK)
         files.remove(UNIT_FILE)
+        if os.path.lexists(NEEDRESTART_EXCEPTION):
+            files.remove(NEEDRESTART_EXCEPTION)
         _run("systemctl", "daemon-reload")
     files.remove(SCRIPT)
 
@@ -124,7 +141,7 @@ def _edit(path: str, change: t.Callable[[str], str]) -> None:
 def start(entry: Entry) -> None:
     """Start the runner, unless it runs. Raises OSError."""
     _run(*([SCRIPT] if entry["hooks"] else ["systemctl", "start", UNIT]))
-    # It exits at once if it has nothing to do.
+    # The runner exits at once if it has nothing to do.
     _wait(lambda: bool(processes(entry)), 3.0)
 
 

@@ -7,14 +7,10 @@ import re
 import typing as t
 
 from ...module_utils._ringrift import layout
+from ._loop_options import OWN_OPTIONS
 from ._name_matching import NameMatcher
 
 KEYS = ("node", "network", "series", "iterations", "options", "revision")
-# The runner sets these. The loop's parser also accepts the beginning of an option's name.
-_OWN_OPTIONS = (
-    layout.MODEL_OPTION, layout.WORK_FOLDER_OPTION, layout.METRICS_OPTION, layout.CHECK_OPTION, "--help",
-    *(word for word in layout.ONE_ITERATION if word.startswith("--")),
-)  # fmt: skip
 
 
 class Declaration(t.TypedDict):
@@ -91,7 +87,8 @@ def _options(options: object) -> tuple[list[str], list[str]]:
         option = "--" + str(key).strip().lstrip("-").replace("_", "-")
         if not re.fullmatch(r"--[a-z][a-z0-9-]*", option) or not isinstance(value, (str, int, float)):
             problems.append(f"options has {key}: {value!r}; expected a name with a text, a number, true or false")
-        elif own := next((own for own in _OWN_OPTIONS if own.startswith(option)), None):
+        # The loop's parser also accepts the beginning of an option's name.
+        elif own := next((own for own in OWN_OPTIONS if own.startswith(option)), None):
             problems.append(f"options has {key}, but the collection sets {own} itself")
         elif layout.SUPPLEMENT_OPTION.startswith(option):
             problems.append(f"options has {key}, whose data would be lost with the machine")

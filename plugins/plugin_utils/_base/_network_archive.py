@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ...module_utils._observation.schema import WorkFolder
 from . import _ownership
-from ._series import Series
+from ._series import RECORD, Series
 
 # A run without a deadline waits this long for the copy of another one.
 LOCK_SECONDS = 900.0
@@ -32,6 +32,12 @@ def series_of(directory: str, node: str) -> list[Series]:
     """Return all series that a node continues. That of a declared training stays in the folder of its first node."""
     declared = [series for owner, series in _ownership.find(directory).values() if owner["node"] == node]
     return [*(series for series in _in_folder(directory, node) if not _ownership.of(series)), *declared]
+
+
+def all_series(directory: str) -> list[Series]:
+    """Return the series of all nodes."""
+    records = Path(directory).expanduser().absolute().glob(f"*/*/{RECORD}")
+    return [Series(path.parent) for path in sorted(records)]
 
 
 def _in_folder(directory: str, node: str) -> list[Series]:

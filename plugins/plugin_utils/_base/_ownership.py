@@ -8,16 +8,15 @@ import secrets
 import typing as t
 from pathlib import Path
 
+from ...module_utils._training.records import Entry
 from . import _series
 from ._series import Series
 
-FORMAT, RECORD = 1, "training.json"
+FORMAT, RECORD = 2, "training.json"
 IDENTITY_FILE = "~/.config/ringrift-p2p/controller"
 
 
-class Ownership(t.TypedDict):
-    """The content of `training.json`."""
-
+class _Format1(t.TypedDict):
     format: int
     name: str
     controller: str
@@ -28,9 +27,30 @@ class Ownership(t.TypedDict):
     source: str
 
 
+class Ownership(_Format1):
+    """The content of `training.json`."""
+
+    # The iteration of the series from which the training has started.
+    started_after: int
+
+
 def of(series: Series) -> Ownership | None:
     """Return the ownership of a series, if it belongs to a declared training."""
-    return t.cast("Ownership | None", _series.read_record(series.folder / RECORD, Ownership))
+    stored = _series.read_record(series.folder / RECORD, _Format1)
+    return t.cast(Ownership, {"started_after": 0, **stored, "format": FORMAT}) if stored else None
+
+
+def new(entry: Entry, node: str, started_after: int = 0) -> Ownership:
+    """Return the ownership of a series that a node's training continues for this controller. Raises OSError."""
+    return {
+        "format": FORMAT,
+        "name": entry["name"],
+        "controller": create_controller(),
+        "node": node,
+        "placement": entry["placement"],
+        "source": entry["source"],
+        "started_after": started_after,
+    }
 
 
 def find(directory: str) -> dict[str, tuple[Ownership, Series]]:
@@ -45,6 +65,25 @@ def assign(directory: str, series: Series, owner: Ownership) -> None:
     _series.write_record(series.folder / RECORD, owner)
     if former and not former[1].folder.samefile(series.folder):
         (former[1].folder / RECORD).unlink()
+
+
+def follow_copy(directory: str, series: Series, node: str, entry: Entry, is_running: bool) -> None:
+    """Make the series that has just got a training's set the one from which it continues. Raises OSError.
+
+    That series is a new one if the work folder was restored from a backup, or if the archive was emptied. A machine
+    that has lost the training never counts, and neither does a work folder that is stopped and behind.
+    """
+    manifest, own = series.manifest(), find(directory).get(entry["name"])
+    if manifest is None or series.record["lacks"]:
+        return
+    if own is None:
+        assign(directory, series, new(entry, node))
+        return
+    owner, former = own
+    has_training = (owner["node"], owner["placement"]) == (node, entry["placement"])
+    is_newest = is_running or manifest["iteration"] >= former.saved_iteration()
+    if has_training and is_newest and manifest["iteration"] and former.folder != series.folder:
+        assign(directory, series, owner)
 
 
 def controller() -> str:

@@ -51,7 +51,7 @@ class Manifest(t.TypedDict):
     # The last finished iteration, and when the node has written it.
     iteration: int
     finished_at: float
-    # The loop's command line and commit. They are empty if no check has seen them.
+    # The command line and the commit that have finished it. They are empty if no check has seen them.
     command: list[str]
     commit: str
     # The digest of each file, by its path in the work folder.
@@ -122,6 +122,11 @@ class Series:
     def manifest(self) -> Manifest | None:
         """Return the description of the set, if there is one."""
         return t.cast("Manifest | None", read_record(self.set_folder / MANIFEST, Manifest))
+
+    def saved_iteration(self) -> int:
+        """Return the last iteration of the set, or 0 without one."""
+        manifest = self.manifest()
+        return manifest["iteration"] if manifest else 0
 
     def verified_set(self) -> Manifest | None:
         """Return the description of the set, if all of its files in `set_folder` have their digests."""

@@ -18,6 +18,7 @@ from ...module_utils._release.environment_update import NextEnvironment
 from ...module_utils._release.new_programs import FailureCause
 from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import RestartStep, ServiceResult
+from ...module_utils._training.records import State
 
 # The controller adds two steps after a restart: its process has not stayed up, or could not be checked.
 FailedStep = t.Literal[RestartStep, "exit", "confirmation"]
@@ -59,6 +60,8 @@ class TrainingResult(TaskResult, total=False):
 
     service: object
     keeps_folder: bool
+    # The state with which the runner begins on a new machine.
+    state: State
     # The step has done all that the following ones need.
     is_complete: bool
 

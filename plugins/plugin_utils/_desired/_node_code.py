@@ -61,7 +61,7 @@ def undo() -> bytes:
 
 def runner() -> bytes:
     """Return the zip archive that runs a declared training. Raises OSError."""
-    return _archive("_training", "runner", needed_by("_training.runner"), zipfile.ZIP_DEFLATED)
+    return _archive("_training", "program", needed_by("_training.program"), zipfile.ZIP_DEFLATED)
 
 
 @functools.cache

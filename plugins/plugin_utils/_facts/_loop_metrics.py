@@ -9,29 +9,13 @@ repeats them, and has forgotten their failures.
 
 import collections
 import io
-import json
 import typing as t
 
 from ...module_utils._node import training_services
 from ...module_utils._ringrift import layout
+from ...module_utils._ringrift.metrics import Row, parse_row
 
-# A row has about 6 kB.
-MAX_ROW_BYTES, MAX_WINDOW = 1024 * 1024, 1000
-
-
-class Row(t.NamedTuple):
-    """One finished iteration. The rows of earlier loops have no digests."""
-
-    iteration: int
-    is_promoted: bool
-    # The quality gate excludes an iteration's data from later trainings.
-    is_excluded: bool
-    has_fingerprint: bool
-    window: int
-    commit: str
-    # The digests of the best network after it, and of its data file.
-    network: str
-    data: str
+MAX_WINDOW = 1000
 
 
 class Needs(t.NamedTuple):
@@ -52,7 +36,7 @@ def without_torn_row(metrics: bytes) -> bytes:
     """Return the metrics without a last row that is only partly written."""
     complete = metrics[: metrics.rfind(b"\n") + 1]
     try:
-        _row(metrics[len(complete) :])
+        parse_row(metrics[len(complete) :])
     except ValueError:
         return complete
     return metrics
@@ -63,7 +47,7 @@ def needs(metrics: bytes, command: t.Sequence[str]) -> Needs:
     rows: collections.deque[Row] = collections.deque(maxlen=MAX_WINDOW)
     has_earlier_rows = False
     for line in filter(bytes.strip, io.BytesIO(metrics)):
-        row = _row(line)
+        row = parse_row(line)
         if row.iteration <= (rows[-1].iteration if rows else 0):
             raise ValueError(f"iteration {row.iteration} is out of order")
         has_earlier_rows |= not row.data or (not rows and row.iteration > 1)
@@ -81,27 +65,3 @@ def needs(metrics: bytes, command: t.Sequence[str]) -> Needs:
     candidate = f"models/{layout.CANDIDATE_PREFIX}{promoted[-1]:03}.pth" if promoted else None
     data = {f"iter_{row.iteration:03}.npz": row.data for row in sorted(needed)}
     return Needs(last.iteration, last.commit, last.network, candidate, data, has_earlier_rows)
-
-
-def _row(line: bytes) -> Row:
-    """Parse a line of the metrics. Raises ValueError."""
-    if len(line) > MAX_ROW_BYTES:
-        raise ValueError("a row is too long")
-    try:
-        row = json.loads(line)
-        training, window = row.get("training") or {}, row.get("train_window")
-        networks = training.get("evaluation_identity") or {}
-        if type(row["iteration"]) is not int:
-            raise TypeError
-        return Row(
-            iteration=row["iteration"],
-            is_promoted=bool(row.get("promoted")),
-            is_excluded=bool((row.get("quality_gate") or {}).get("critical")),
-            has_fingerprint="data_quality_fingerprint" in row,
-            window=window if type(window) is int else 0,
-            commit=str(row.get("git_sha") or "")[:64],
-            network=str(networks.get("candidate" if row.get("promoted") else "best") or "")[:64],
-            data=str((training.get("training_data") or {}).get("iteration_sha256") or "")[:64],
-        )
-    except (AttributeError, KeyError, RecursionError, TypeError, ValueError) as error:
-        raise ValueError("a row is invalid") from error

@@ -7,7 +7,7 @@ from ...module_utils._node import training_services
 from ...module_utils._node.training_services import ServiceRole
 from ...module_utils._observation.schema import Observation, TrainingService, WorkFolder
 from ...module_utils._ringrift import layout
-from . import _version_text
+from . import _phases, _version_text
 
 NAMES: dict[ServiceRole, str] = {"loop": "training loop", "worker": "self-play worker", "evaluator": "evaluator"}
 
@@ -33,21 +33,18 @@ def declared(observation: Observation) -> TrainingService | None:
 
 def failure(service: TrainingService) -> str:
     """Return why the runner of a declared training has given up, if it has."""
-    if not service["declared"] or is_running(service) or has_finished(service):
+    if not service["declared"] or _phases.of(service) != "failed":
         return ""
     state = service["declared"]["state"]
-    return (
-        "; then ".join(filter(None, [state["error"], state["rejection"]]))
-        if state["error"] or not state["version"]
-        else ""
-    )
+    errors = [state["error"], state["rejection"]] if state["version"] else [state["rejection"], state["error"]]
+    return "; then ".join(dict.fromkeys(filter(None, errors)))
 
 
 def has_finished(service: TrainingService) -> bool:
     """Return whether a loop has ended after its last iteration. It also exits with 0 after a failed training."""
     work = service["work"]
-    if work and service["declared"]:
-        return not is_running(service) and (work["finished"] or 0) >= service["declared"]["entry"]["iterations"]
+    if service["declared"]:
+        return _phases.of(service) == "finished"
     if not work or is_running(service) or service["result"] not in (None, "success"):
         return False
     # The option counts from where the loop has resumed, so it is only a lower limit.
@@ -88,6 +85,11 @@ def unsaved(observation: Observation) -> list[WorkFolder]:
     """Return the work folders whose loops could not continue from the controller's copy."""
     folders = (service["work"] for service in observation["services"])
     return [folder for folder in folders if folder and has_network(folder) and not folder["is_saved"]]
+
+
+def of_folder(observation: Observation, work: WorkFolder) -> TrainingService:
+    """Return the loop that has one of the node's work folders."""
+    return next(service for service in observation["services"] if service["work"] == work)
 
 
 def due_for_copy(observation: Observation) -> list[WorkFolder]:

@@ -18,6 +18,7 @@ ObstacleName = t.Literal[
     "iterations_fail", "iteration_rejected", "loop_without_gpu", "loop_volume", "set_is_incomplete",
     "training_due", "training_differs", "training_blocked", "training_failed", "training_rejected", "training_replaced",
     "training_of_other", "training_undeclared", "training_stopped_by_hand", "gpu_is_free",
+    "training_hangs", "training_hung", "training_lacks_memory", "training_killed", "training_cannot_write",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -38,6 +39,7 @@ class Obstacle(t.NamedTuple):
     severity: Severity | None = None
 
 
+_AFTER_THREE_FAILURES = "After three failed iterations in a row, `stabilize` with `-l NODE` starts it again."
 _RESTART_BY_HAND = "restart <voters> manually, one at a time (see docs/nodes.md)."
 NEW_MACHINE = (
     f"give its entry in the hosts file the address of a new one, then run `{STABILIZE}`: no other voter restarts."
@@ -108,6 +110,27 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "training_failed": Obstacle(
         "Correct its entry or RingRift's code, and the next run starts it again. To try it as it is, run `stabilize` "
         "with `-l NODE`.",
+        fails_run=False,
+    ),
+    "training_hangs": Obstacle(
+        "No action is needed yet. The runner ends the iteration, and starts it again.", fails_run=False, waits=True
+    ),
+    "training_hung": Obstacle(
+        f"If that repeats, restart the machine, or move the training. {_AFTER_THREE_FAILURES}", fails_run=False
+    ),
+    "training_lacks_memory": Obstacle(
+        "Lower `train-window` or `batch-size` in its options, or move it to a machine with more memory. "
+        f"{_AFTER_THREE_FAILURES}",
+        fails_run=False,
+    ),
+    "training_killed": Obstacle(
+        "Find out what has sent the signal: a person, a script, a lack of memory, or a fault of the machine. "
+        f"{_AFTER_THREE_FAILURES}",
+        fails_run=False,
+    ),
+    "training_cannot_write": Obstacle(
+        "Make room on its disk, or make that writable. The runner then continues by itself.",
+        SHOW_VOLUMES,
         fails_run=False,
     ),
     "training_rejected": Obstacle(

@@ -11,7 +11,7 @@ from ._entry import DIAGNOSE, STABILIZE, Entry, node_command
 Cause = t.Literal[
     "TRAINING_LOOP.stopped", "TRAINING_LOOP.restarting", "TRAINING_LOOP.stalled", "TRAINING_LOOP.ended",
     "TRAINING_LOOP.finished", "TRAINING_LOOP.switched_off", "MODEL_UNSAVED.due", "MODEL_UNSAVED.failing",
-    "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "ONLY_TRAINS",
+    "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "TRAINING_LOOP.crashed", "TRAINING_LOOP.waiting", "ONLY_TRAINS",
 ]  # fmt: skip
 
 _STATUS = node_command("systemctl status ringrift-training", "reads")
@@ -35,6 +35,20 @@ CAUSES: dict[Cause, Entry] = {
         "The training loop makes no progress",
         "Read its last lines, and restart it. On the same commit, it keeps its games, but trains again and loses an "
         "unfinished evaluation.",
+        first=_STATUS,
+    ),
+    "TRAINING_LOOP.crashed": Entry(
+        "high",
+        "An iteration of a training has crashed",
+        "Read its log. If the error comes from its entry or from RingRift's code, correct that. The runner tries three "
+        "times in a row.",
+        first=_STATUS,
+    ),
+    "TRAINING_LOOP.waiting": Entry(
+        "high",
+        "A training waits, because its GPU can't be used",
+        "Fix CUDA's error, for example with a restart of the machine, and the training continues by itself. After a "
+        "change of the GPU or its driver, `stabilize` replaces the environment. Otherwise, move the training.",
         first=_STATUS,
     ),
     "TRAINING_LOOP.ended": Entry(
@@ -77,7 +91,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The training loop's latest files are still only on its node",
         "`stabilize` copies them to `p2p_networks_directory`, or says why it can't.",
-        "A copy must leave 10 GB free. If the evidence shows no failure, run `schedule` again.",
+        "A copy must leave 1 GB free. If the evidence shows no failure, run `schedule` again.",
         repair="models",
     ),
     "MODEL_UNSAVED.lost": Entry(

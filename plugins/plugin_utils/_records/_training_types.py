@@ -6,7 +6,7 @@
 import typing as t
 
 from ...module_utils._release.new_checkout import Installation
-from ...module_utils._training.records import Entry
+from ...module_utils._training.records import Entry, Version
 from ._types import Remaining
 
 
@@ -18,11 +18,34 @@ class StartingPoint(t.TypedDict):
     path: str
     iteration: int
     finished_at: float
-    # Why it can't start from them.
+    # Why the training can't start from these files.
     problem: str
-    # The node and the work folder that have last continued a series.
+    # The digest of the first network. It is empty if that is unknown.
+    first_network: str
+    # The node and the work folder that have last continued a series, and the declared training that it belongs to.
     node: str
     folder: str
+    training: str
+    # The commit and the options that have finished its last iteration. The options are None if they are unknown.
+    commit: str
+    options: list[str] | None
+
+
+def new_point(kind: t.Literal["saved", "network", "series"], path: str) -> StartingPoint:
+    """Return a starting point of which only the path is known."""
+    return {
+        "kind": kind,
+        "path": path,
+        "iteration": 0,
+        "finished_at": 0.0,
+        "problem": "",
+        "first_network": "",
+        "node": "",
+        "folder": "",
+        "training": "",
+        "commit": "",
+        "options": None,
+    }
 
 
 class Stop(t.TypedDict):
@@ -31,10 +54,31 @@ class Stop(t.TypedDict):
     entry: Entry
     is_running: bool
     at_once: bool
-    # Its series is its own, and not that of a machine which has replaced it.
+    # The training's series is its own, and not that of a machine which has replaced this one.
     is_current: bool
-    # The node that continues it. Nothing stops unless that has its code.
+    # The node that continues the training. This one only stops once that has passed its trial.
     successor: str
+
+
+class Fallback(t.TypedDict):
+    """The version that has last worked. A new machine uses it if the declared one fails there."""
+
+    version: Version
+    installation: Installation
+
+
+class Placement(t.TypedDict):
+    """What a node needs that does not have the training yet."""
+
+    point: StartingPoint
+    fallback: Fallback | None
+    # The placement that the series had when the run planned this.
+    former_placement: str
+    # The node that has the training now, and whether it keeps that until the new one has passed a trial.
+    former_node: str
+    needs_trial: bool
+    # The nodes whose other trainings have to be removed first.
+    after: list[str]
 
 
 class Start(t.TypedDict):
@@ -42,22 +86,25 @@ class Start(t.TypedDict):
 
     entry: Entry
     former_entry: Entry | None
-    installation: Installation
-    # The files that the node gets, unless it already has the training.
-    point: StartingPoint | None
-    # The placement that the series had when the run planned this.
-    former_placement: str
-    # The nodes whose trainings have to be removed first.
-    after: list[str]
+    # This is None if the node has the code.
+    installation: Installation | None
+    placement: Placement | None
     # An iteration is under way, so the run does not wait for the trial.
     is_running: bool
 
 
-class TrainingPlan(t.TypedDict):
-    """The work on each node, and where the trainings are not as requested."""
+class TrainingWork(t.TypedDict):
+    """The work on each node."""
 
     stops: dict[str, Stop]
     starts: dict[str, Start]
+
+
+class TrainingPlan(TrainingWork):
+    """The work, and where the trainings are not as requested."""
+
+    # The operator's variables for each start. They can be secrets, so no step returns them.
+    variables: dict[str, dict[str, str]]
     # The plan in words, and its parts that need the agreement of a saved plan.
     lines: list[str]
     effects: list[str]

@@ -28,7 +28,7 @@ from .._base._task_results import (
     TrainingResult,
 )
 from .._records._run_types import ModelFetch, RunPlan, RunSetup
-from .._records._training_types import TrainingPlan
+from .._records._training_types import TrainingWork
 from .._records._types import Remaining
 from ._types import Confirmation, FollowUpChecks, HeldLeases, MacResult, MacTurn, NodeWait, SetupResult, Wave
 
@@ -38,6 +38,14 @@ CONTINUES = "__p2p_continues"
 # The variable with the hosts that the limit of the command line selects, including Macs.
 LIMITED_TO = "__p2p_limited_to"
 FIRST_CHECK, FINAL_CHECK = "p2p_observed", "p2p_observed_again"
+TRAINING_STEPS: dict[StepName, str] = {
+    "training_installed": "__p2p_training_installed",
+    "training_stopped": "__p2p_training_stopped",
+    "training_proved": "__p2p_training_proved",
+    "training_handed_over": "__p2p_training_handed_over",
+    "training_started": "__p2p_training_started",
+    "training_released": "__p2p_training_released",
+}
 # The steps at the end of a run, each of which is a task of its own.
 _FINAL_STEPS: dict[StepName, str] = {
     "installed": "__p2p_installed",
@@ -47,9 +55,7 @@ _FINAL_STEPS: dict[StepName, str] = {
     "rivals_put_back": "p2p_rivals_put_back",
     "firewall_kept": "p2p_firewall_kept",
     "purged": "__p2p_purged",
-    "training_installed": "__p2p_training_installed",
-    "training_stopped": "__p2p_training_stopped",
-    "training_started": "__p2p_training_started",
+    **TRAINING_STEPS,
     "models_copied": "__p2p_models_downloaded",
     "networks_saved": "__p2p_networks_saved",
 }
@@ -70,6 +76,8 @@ class NodeResults:
         self.model_download: FetchResult = variables.get(_FINAL_STEPS["models_copied"]) or {}
         self.training_installed: TrainingResult = variables.get(_FINAL_STEPS["training_installed"]) or {}
         self.training_stopped: TrainingResult = variables.get(_FINAL_STEPS["training_stopped"]) or {}
+        self.training_proved: TrainingResult = variables.get(_FINAL_STEPS["training_proved"]) or {}
+        self.training_handed_over: TrainingResult = variables.get(_FINAL_STEPS["training_handed_over"]) or {}
         self.training_started: TrainingResult = variables.get(_FINAL_STEPS["training_started"]) or {}
         self.installation: InstallResult = variables.get(_FINAL_STEPS["installed"]) or {}
         self.wait: NodeWait = (variables.get("__p2p_awaited") or {}).get("wait") or NodeWait()
@@ -122,8 +130,9 @@ class RunState:
         self.network_sources: list[str] = (variables.get("__p2p_model_turn") or {}).get("networks") or []
         # For how long each node may copy its loops, or 0 without a limit.
         self.saving_seconds: int = (variables.get("__p2p_model_turn") or {}).get("saving_seconds") or 0
-        # The work on declared trainings. It is None until its turn, and if there is none.
-        self.trainings: TrainingPlan | None = (variables.get("__p2p_training_turn") or {}).get("work")
+        # The work on declared trainings. It is empty until its turn.
+        turn = variables.get("__p2p_training_turn") or {}
+        self.trainings: TrainingWork = turn.get("work") or TrainingWork(stops={}, starts={})
         self.model_upload: FetchResult = variables.get("__p2p_models_uploaded") or {}
         self.limited_to: list[str] | None = variables.get(LIMITED_TO)
         self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}

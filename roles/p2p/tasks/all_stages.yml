@@ -25,7 +25,15 @@
   ansible.builtin.include_tasks: verify.yml
   when: p2p_judged.act
 
-- name: Restart the Mac, and fetch missing models
+- name: Restart the Mac
+  ansible.builtin.include_tasks: mac.yml
+  when: not p2p_judged.is_idle and p2p_judged.mac_handover is not defined
+
+- name: Start, change, move and stop the declared trainings
+  ansible.builtin.include_tasks: trainings.yml
+  when: not p2p_judged.is_idle
+
+- name: Save the trainings, and fetch missing models
   ansible.builtin.include_tasks: finish.yml
   when: not p2p_judged.is_idle
 

@@ -2,21 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Restart the Mac
-  ansible.builtin.include_tasks: mac.yml
-  when: __p2p_judged.mac_handover is not defined
-
-# Trainings follow the restarts, because they take the commit that their nodes run.
-- name: Decide which trainings start, change or stop
-  ringrift.p2p.decide:
-    what: trainings
-  run_once: true
-  register: __p2p_training_turn
-
-- name: Run the role trainer
-  ansible.builtin.include_tasks: trainings.yml
-  when: __p2p_training_turn.work is defined
-
 # Models come after the restarts, because a download can take minutes, and the leader may have changed.
 - name: Fetch missing models
   ansible.builtin.import_tasks: models.yml

@@ -39,7 +39,10 @@
     __p2p_restart: {}
     p2p_rivals_put_back: {}
     p2p_stopped: {}
+    __p2p_training_handed_over: {}
     __p2p_training_installed: {}
+    __p2p_training_proved: {}
+    __p2p_training_released: {}
     __p2p_training_started: {}
     __p2p_training_stopped: {}
     __p2p_training_turn: {}

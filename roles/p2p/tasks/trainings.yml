@@ -2,14 +2,13 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Check whether runs are paused
-  ansible.builtin.include_tasks: paused.yml
+# Trainings follow the restarts, because they take the commit that their nodes run.
+- name: Decide which trainings start, change or stop
+  ringrift.p2p.decide:
+    what: trainings
   run_once: true
+  register: __p2p_training_turn
 
-- name: Apply the declared trainings
-  ansible.builtin.include_role: {name: ringrift.p2p.trainer, tasks_from: apply}
-  when: not p2p_stopped
-
-- name: Observe all nodes again
-  ansible.builtin.include_tasks: last_look.yml
-  when: not (p2p_stopped or ansible_check_mode)
+- name: Run the role trainer
+  ansible.builtin.include_tasks: apply_trainings.yml
+  when: __p2p_training_turn.work is defined

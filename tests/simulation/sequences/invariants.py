@@ -168,6 +168,9 @@ class Invariants:
         cluster, saved = self.cluster, trainings.saved_iterations(self.cluster)
         for name, iteration in before.saved_iterations.items():
             require(saved.get(name, -1) >= iteration, "saved", f"{name} went from {iteration} to {saved.get(name)}")
+        if run.report and before.training and not before.is_stop_requested(run):
+            is_somewhere = any(map(trainings.runners, cluster.machines.values()))
+            require(is_somewhere or trainings.has_finished(cluster), "keeps training", "the training runs nowhere")
         if run.report and run.report["result"]["status"] == "done" and not (run.command.tags or run.command.skip_tags):
             reached = set(run.hosts) - cluster.without_ssh - self.in_maintenance
             running = sorted(name for name in reached if trainings.runners(cluster.machines[name]))
@@ -249,8 +252,14 @@ class State:
         self.users_jobs = [process for process in processes if isinstance(process, UsersJob)]
         self.items = [item for item in cluster.items if item.is_open]
         self.saved_iterations = trainings.saved_iterations(cluster)
+        self.training = trainings.running_entry(cluster)
         # An event may cost the jobs on its node, unless they are below the keeper.
         self.doomed_jobs = [job for job in self.jobs if job.machine.name == name and not job.is_kept()]
+
+    def is_stop_requested(self, run):
+        """Return whether the training was to stop after its iteration, or the run was asked to stop it."""
+        is_declared = self.training["name"] in trainings.declared(self.cluster)
+        return self.training["is_stopping"] or run.command.playbook == "uninstall" or not is_declared
 
     def started(self):
         return {process.machine.name for process in self.cluster.starts[self.start_count :]}

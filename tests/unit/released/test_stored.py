@@ -24,7 +24,10 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import j
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import requested_restart
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
+from ansible_collections.ringrift.p2p.plugins.module_utils._training import records as training_records
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _network_archive
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._network_archive import Archive
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts, _notify, _schedule, _webhook
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._records import _types
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
@@ -34,6 +37,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _unfinished_runs,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _unfinished_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _saved_trainings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _task_memory
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.fixtures.released import stored as released
@@ -64,6 +68,7 @@ GENERATIONS = {
     "20a843fc": ["eighth-2", "eighth-1"],
     "d2b29d11": ["ninth-2", "ninth-1"],
     "52661b40": ["tenth-2", "tenth-1"],
+    "a55e64dc": ["eleventh-2", "eleventh-1"],
 }
 
 
@@ -463,7 +468,25 @@ def test_an_unfinished_task_is_read(place):
     assert (entry["task"]["nodes"], entry["task"]["commit"]) == (["vast-1"], "b" * 40)
 
 
-@pytest.mark.parametrize("sample", since("52661b40"), indirect=True)
+@pytest.mark.parametrize("sample", since("a55e64dc"), indirect=True)
+def test_a_declared_training_keeps_its_version_and_its_series(place):
+    entry = training_records.entry_of((place / "trainings/entry.json").read_text())
+    state = training_records.state_of(entry, (place / "trainings" / training_records.STATE).read_text())
+    assert _validation.checked(entry, training_records.Entry) == entry
+    assert _validation.checked(state, training_records.State) == state
+    assert state["version"] == state["trusted"] == entry["version"]
+
+    declaration = {"source": entry["source"], "is_series": False}
+    saved = _saved_trainings.read(
+        {"p2p_networks_directory": f"{place}/networks", "p2p_trainings": {"lane": declaration}}
+    )
+    own = saved.sources["lane"].own
+    assert (saved.owners["lane"]["placement"], saved.owners["lane"]["started_after"]) == (entry["placement"], 0)
+    assert (own["iteration"], own["commit"], own["options"]) == (2, "4b61345", entry["version"]["options"])
+    assert _network_archive.series_of(f"{place}/networks", "vast-1")[0].verified_set()
+
+
+@pytest.mark.parametrize("sample", ["52661b40"], indirect=True)
 def test_a_series_of_saved_networks_is_continued(place):
     series = place / "networks/lambda-1/lane-1"
     archive = Archive(f"{place}/networks", "lambda-1", {"path": "/data/lane", "placement": None})

@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs start, change, move and stop declared trainings, in the simulator."""
 
-import json
 import os
 import shutil
 
@@ -11,8 +10,6 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._training import records
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _ownership
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring._schedule import COPY_VARIABLE
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _local_tailscale
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _model_transfer
 
 if os.geteuid() != 0:
@@ -20,90 +17,10 @@ if os.geteuid() != 0:
 
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import trainings
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
-from ansible_collections.ringrift.p2p.tests.simulation.sequences.operating import at_work
+from ansible_collections.ringrift.p2p.tests.support.training_scene import BASE, loop_findings
 from ansible_collections.ringrift.p2p.tests.support.work_folder import WorkFolder
 
 pytestmark = pytest.mark.slow
-BASE = "/root/ringrift-trainings"
-
-
-class Scene:
-    def __init__(self, operator):
-        self.operator, self.cluster = operator, operator.cluster
-        self.first, self.second = operator.workers
-        self.network = self.cluster.folder / "first.pth"
-        self.network.write_text("untrained")
-
-    def settings(self, **values):
-        path = self.cluster.folder / "group_vars/p2p.yml"
-        path.parent.mkdir(exist_ok=True)
-        path.write_text(json.dumps(values))
-
-    def declare(self, node=None, **changes):
-        entry = {"node": node or self.first, "network": str(self.network), "iterations": 50, **changes}
-        self.settings(p2p_trainings={"lane": {key: value for key, value in entry.items() if value}})
-
-    def play(self, words="stabilize", status=None):
-        playbook, _space, options = words.partition(" ")
-        run = self.operator.type(f"ansible-playbook playbooks/{playbook}.yml {options}")
-        run.text = " ".join(" ".join([*run.plan_lines, *run.screen]).split())
-        assert status is None or run.report["result"]["status"] == status, self.operator.transcript()
-        return run
-
-    def check(self):
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setenv(COPY_VARIABLE, "800")
-            return self.play("diagnose")
-
-    def iterate(self, count=1):
-        self.cluster.sleep(count * trainings.ITERATION_SECONDS)
-
-    def path(self, node, path):
-        return self.cluster.folder / f"{node}{path}"
-
-    def rows(self, node, folder="lane"):
-        return [json.loads(line) for line in self.path(node, f"{BASE}/{folder}/metrics.jsonl").read_text().splitlines()]
-
-    def running(self):
-        return [name for name, machine in self.cluster.machines.items() if trainings.runners(machine)]
-
-    def saved(self):
-        return trainings.saved_iterations(self.cluster)
-
-    def kill(self, node):
-        machine = self.cluster.machines[node]
-        with machine.entered():
-            for process in [process for process in machine.processes.values() if BASE in str(process.argv)]:
-                process.exit(137)
-            for process in trainings.runners(machine):
-                process.exit(137)
-
-
-def loop_findings(run):
-    found = run.report["after"]["findings"]
-    return [(item["node"], item.get("obstacle")) for item in found if item["code"] == "TRAINING_LOOP"]
-
-
-@pytest.fixture
-def scene(monkeypatch):
-    monkeypatch.setattr(_local_tailscale, "read", lambda _entries: _local_tailscale.ControllerTailscale())
-    with at_work(workers=2) as operator:
-        Mac(operator.cluster)
-        scene = Scene(operator)
-        scene.play("setup", "done")
-        yield scene
-
-
-@pytest.fixture
-def started(scene):
-    """The training has finished two iterations, which a check has saved."""
-    scene.declare()
-    scene.play(status="done")
-    scene.iterate(2)
-    scene.check()
-    assert scene.saved() == {"lane": 2}
-    return scene
 
 
 def test_a_training_starts_survives_and_finishes(scene):
@@ -235,27 +152,25 @@ def test_nothing_moves_if_the_save_fails(started, monkeypatch):
     assert started.running() == [started.first] and started.saved() == {"lane": 2}
 
 
-def test_a_silent_machine_has_to_be_declared_gone_and_never_reaches_the_series_again(started):
-    hosts, machine = started.cluster.hosts_file.read_text(), started.cluster.machines[started.first]
-    started.cluster.without_ssh = {started.first}
-    machine.power_off()
-    started.cluster.sleep(600)
+def test_a_silent_machine_has_to_be_declared_gone_and_is_never_dialled_again(started):
+    started.lose(started.first)
     started.declare(started.second)
-    assert f"p2p_gone={started.first}" in started.play(status="unfinished").text and not started.running()
+    assert f"p2p_gone={started.first}" in started.play(status="unfinished").text
+    assert not started.running()
+
     run = started.play(f"stabilize -e p2p_gone={started.first}")
-    assert "after iteration 2" in run.text and "lost is any later work" in run.text
+    assert "after iteration 2" in run.text
+    assert "lost is any later work" in run.text
+    assert f"Destroy {started.first} at the provider" in run.text
     assert started.running() == [started.second]
 
-    machine.boot()
-    started.iterate(1.5)
+    started.cluster.machines[started.first].boot()
     started.cluster.without_ssh = set()
-    started.cluster.hosts_file.write_text(hosts)
-    os.utime(started.cluster.hosts_file, (started.cluster.now, started.cluster.now))
-    assert (started.first, "training_replaced") in loop_findings(started.check())
-    (series,) = (series for _owner, series in _ownership.find(str(started.cluster.folder / "networks")).values())
+    started.iterate(1.5)
+    later = [started.check(), started.play()]
+    assert started.first not in {node for run in later for node, _module, _result in run.calls}
+    (series,) = (series for _owner, series in _ownership.find(str(started.archive)).values())
     assert (series.set_folder / "models/best.pth").read_text() == f"network 3 of {started.second}"
-    started.play()
-    assert started.running() == [started.second] and len(started.rows(started.first)) == 3
 
 
 @pytest.mark.parametrize(

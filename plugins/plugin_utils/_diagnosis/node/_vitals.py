@@ -6,9 +6,9 @@
 import collections
 
 from ....module_utils._node.training_services import ServiceRole
-from ....module_utils._observation.schema import Observation, WorkFolder
+from ....module_utils._observation.schema import Observation, TrainingService, WorkFolder
 from ....module_utils._service.busy import JobKind
-from ..._facts import _facts, _services
+from ..._facts import _facts, _phases, _services
 from .._types import NodeVitals
 from . import _crashes
 
@@ -50,13 +50,19 @@ def of(observation: Observation) -> NodeVitals:
     }
     if not _facts.has_started(observation) and (_facts.is_fresh(observation) or not _facts.has_code(observation)):
         vitals["is_new"] = True
-    if loops := [_position(service["work"]) for service in services if service["work"]]:
+    shown = (service for service in observation["services"] if service["pid"] or service["declared"])
+    if loops := [_position(service, service["work"]) for service in shown if service["work"]]:
         vitals["loops"] = loops
     if unsaved := [work["path"] for work in _services.unsaved(observation)]:
         vitals["unsaved"] = unsaved
     return vitals
 
 
-def _position(work: WorkFolder) -> str:
+def _position(service: TrainingService, work: WorkFolder) -> str:
+    """Return the iteration and the stage of a loop, or the phase of a declared training that works on none."""
+    phase = _phases.of(service) if service["declared"] else "running"
+    if phase not in ("running", "stopping"):
+        return phase
     stage = _STAGES.get(work["stage"] or "", work["stage"])
-    return "starting" if work["iteration"] is None else f"iteration {work['iteration']}, {stage}"
+    position = "starting" if work["iteration"] is None else f"iteration {work['iteration']}, {stage}"
+    return position if phase == "running" else f"{phase}: {position}"

@@ -8,21 +8,21 @@ The age of the loop's own report of its stage says nothing, because a healthy ev
 
 import typing as t
 
-from ....module_utils._observation.schema import DeclaredTraining, TrainingService, WorkFolder
+from ....module_utils._observation.schema import TrainingService, WorkFolder
 from ....module_utils._training import records
+from ....module_utils._training.supervision import STALL_SECONDS
 from ..._base import _text
 from ..._facts import _services
 from ..._findings import _findings
-from ..._findings._advice import ObstacleName
 from ..._findings._catalogue import CAUSES, Cause
 from ..._findings._findings import Finding
 from .._activity import Loop, unsaved_paths
 from .._view import ClusterView, NodeView, for_each_node
 from ..node import _gpus, _machine
+from . import _runner
 from ._loop_history import is_recent
+from ._runner import Problem
 
-#: A training loop hangs if it has saved neither a game nor an iteration for this long.
-STALL_SECONDS = 14400.0  # TRAINING_LOOP.stalled
 #: A training loop keeps restarting if it has started again this often since its last iteration.
 MAX_RESTARTS = 3  # TRAINING_LOOP.restarting
 #: The copy of a best network fails if checks have found it due for this long.
@@ -32,13 +32,6 @@ RECOVERED_SECONDS = 3600.0
 SKIPPED_RESULT = "exec-condition"
 # A failure in one of these stages repeats itself. One in a check of the result may be chance.
 FATAL_STAGES = ("export", "training")
-
-
-class _Problem(t.NamedTuple):
-    cause: Cause
-    # The rest of a sentence about the loop.
-    text: str
-    obstacle: ObstacleName | None = None
 
 
 @for_each_node
@@ -106,34 +99,28 @@ def _full_volume(node: NodeView, work: WorkFolder) -> t.Iterator[Finding]:
         yield {**finding, "severity": "high"} if used >= _machine.DISK_FULL_PERCENT else finding
 
 
-def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterator[_Problem]:
+def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterator[Problem]:
     now, work = node.observation["time"], service["work"]
     is_running = _services.is_running(service)
     is_in_use = is_running or is_recent(loop["ran_at"], now) or is_recent(work["game_at"] if work else None, now)
-    state = _standstill(service, loop, now) if is_running else _end(service, loop, now)
+    state = _runner.problem(service, service["declared"]) if service["declared"] else None
+    if state is None:
+        state = _standstill(service, loop, now) if is_running else _end(service, loop, now)
     discard = _discard(loop) if is_in_use or state else None
     if state and discard and state.cause != "TRAINING_LOOP.switched_off":
         yield state._replace(text=f"{state.text}. It {discard.text}")
     elif problem := state or discard:
         yield problem
     elif service["pid"] and _gpus.is_missed_by_services(node.observation):
-        yield _Problem("TRAINING_LOOP.stalled", "holds no GPU memory", "loop_without_gpu")
-    yield from _rejection(service["declared"]) if service["declared"] and is_running else ()
+        yield Problem("TRAINING_LOOP.stalled", "holds no GPU memory", "loop_without_gpu")
+    if service["declared"] and is_running:
+        yield from _runner.rejection(service["declared"])
     if is_in_use and is_recent(loop["reset_at"], now):
         text = f"has started again, and has gone back from iteration {loop['reset_from']} to {loop['finished']}"
-        yield _Problem("TRAINING_LOOP.ended", text)
+        yield Problem("TRAINING_LOOP.ended", text)
 
 
-def _rejection(declared: DeclaredTraining) -> t.Iterator[_Problem]:
-    state, version = declared["state"], declared["entry"]["version"]
-    if state["version"] and state["rejected"] == version:
-        text = f"keeps the commit {state['version']['commit'][:7]} and its former options"
-        yield _Problem(
-            "TRAINING_LOOP.differs", f"{text}. With {version['commit'][:7]}, {state['rejection']}", "training_rejected"
-        )
-
-
-def _discard(loop: Loop) -> _Problem | None:
+def _discard(loop: Loop) -> Problem | None:
     """Return the iterations that a loop has given up since its last finished one."""
     if not (last := loop["discarded"]):
         return None
@@ -141,10 +128,10 @@ def _discard(loop: Loop) -> _Problem | None:
     text = f"has given up iteration {last['iteration']} in its {last['stage']}: {last['error']}"
     text += f" ({count} in a row)" if count > 1 else ""
     is_severe = count > 1 or last["stage"] in FATAL_STAGES
-    return _Problem("TRAINING_LOOP.stalled", text, "iterations_fail" if is_severe else "iteration_rejected")
+    return Problem("TRAINING_LOOP.stalled", text, "iterations_fail" if is_severe else "iteration_rejected")
 
 
-def _standstill(service: TrainingService, loop: Loop, now: float) -> _Problem | None:
+def _standstill(service: TrainingService, loop: Loop, now: float) -> Problem | None:
     """Return why a running loop does not advance."""
     work, started_at = service["work"], service["started_at"]
     keeps_restarting = loop["restarts"] >= MAX_RESTARTS
@@ -153,50 +140,32 @@ def _standstill(service: TrainingService, loop: Loop, now: float) -> _Problem | 
     saves = (work["game_at"], work["metrics_at"]) if work else ()
     quiet = now - max(filter(None, [*saves, None if keeps_restarting else started_at]), default=started_at or now)
     if started_at and quiet >= STALL_SECONDS:
-        return _Problem(
-            "TRAINING_LOOP.stalled", f"has saved no game and no iteration for {_text.format_duration(quiet)}"
-        )
+        text = f"has saved no game and no iteration for {_text.format_duration(quiet)}"
+        return Problem("TRAINING_LOOP.stalled", text, "training_hangs" if service["declared"] else None)
     return None
 
 
-def _restarting(loop: Loop) -> _Problem:
-    return _Problem(
-        "TRAINING_LOOP.restarting", f"has started {loop['restarts']} more times without ending an iteration"
-    )
+def _restarting(loop: Loop) -> Problem:
+    return Problem("TRAINING_LOOP.restarting", f"has started {loop['restarts']} more times without ending an iteration")
 
 
-def _end_of_runner(service: TrainingService, declared: DeclaredTraining) -> _Problem | None:
-    if _services.has_finished(service):
-        text = f"has finished its {declared['entry']['iterations']} iterations"
-        return _Problem("TRAINING_LOOP.finished", text, "gpu_is_free")
-    if declared["is_stopped_by_hand"]:
-        return _Problem("TRAINING_LOOP.differs", f"is stopped by {records.STOP}", "training_stopped_by_hand")
-    if declared["entry"]["is_stopping"]:
-        return _Problem("TRAINING_LOOP.stopped", "has ended its iteration, and waits for the next run", "training_due")
-    if failure := _services.failure(service):
-        return _Problem("TRAINING_LOOP.stopped", f"has stopped: {failure}", "training_failed")
-    return _Problem("TRAINING_LOOP.stopped", "has no runner", "training_due")
-
-
-def _end(service: TrainingService, loop: Loop, now: float) -> _Problem | None:
+def _end(service: TrainingService, loop: Loop, now: float) -> Problem | None:
     """Return why a loop does not run, unless nothing suggests that it should."""
-    if service["declared"]:
-        return _end_of_runner(service, service["declared"])
     work, has_run = service["work"], is_recent(loop["ran_at"], now)
     has_unit = service["unit"] and (service["is_enabled"] or service["is_active"])
     stage = f", and its last stage was {work['stage']}" if work and work["stage"] else ""
     if service["result"] == SKIPPED_RESULT:
         cause: Cause = "TRAINING_LOOP.ended" if has_run else "TRAINING_LOOP.switched_off"
-        return _Problem(cause, "was skipped by its condition") if has_unit or has_run else None
+        return Problem(cause, "was skipped by its condition") if has_unit or has_run else None
     if work and _services.has_finished(service):
         is_news = has_unit or (not service["unit"] and is_recent(work["metrics_at"], now))
-        return _Problem("TRAINING_LOOP.finished", f"has ended after iteration {work['iteration']}") if is_news else None
+        return Problem("TRAINING_LOOP.finished", f"has ended after iteration {work['iteration']}") if is_news else None
     if service["is_active"] and loop["restarts"] >= MAX_RESTARTS:
         return _restarting(loop)
     if has_unit:
-        return _Problem(
+        return Problem(
             "TRAINING_LOOP.stopped", f"{'fails to start' if service['is_active'] else 'does not run'}{stage}"
         )
     # The operator has disabled and stopped the unit, unless the loop shows a failure. It also exits with 0 after one.
     is_intended = service["unit"] and service["result"] == "success" and not loop["discarded"]
-    return _Problem("TRAINING_LOOP.ended", f"does not run{stage}") if has_run and not is_intended else None
+    return Problem("TRAINING_LOOP.ended", f"does not run{stage}") if has_run and not is_intended else None

@@ -21,13 +21,13 @@ from . import (
     _leader_forecast,
     _protect,
     _run_plan,
-    _trainings,
     _update_check,
     _work_limits,
 )
 from ._desired_cluster import DesiredCluster, desired_cluster
 from ._desired_nodes import SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
+from .trainings import _plan as _trainings
 
 _UPDATE_KEYS = ("commits", "branch", "update", "builds")
 

@@ -4,82 +4,101 @@
 """Read what the controller has of the declared trainings."""
 
 import contextlib
+import posixpath
 import typing as t
 from pathlib import Path
 
-from ....module_utils._ringrift import layout
-from ..._base import _ownership, _series
+from ....module_utils._ringrift import layout, metrics
+from ....module_utils._training.records import BASE_SUFFIX
+from ..._base import _loop_options, _network_archive, _ownership, _series
 from ..._base._declarations import Declaration
 from ..._base._ownership import Ownership
 from ..._base._series import Series
 from ..._base._settings import Settings
-from ..._records._training_types import StartingPoint
+from ..._records._training_types import StartingPoint, new_point
+
+
+class Sources(t.NamedTuple):
+    """The files on the controller that concern one entry."""
+
+    # The training's own series, and the network or series that its entry names.
+    own: StartingPoint | None
+    named: StartingPoint
+    # The longest series that any machine's work folder of this name has filled.
+    longest: StartingPoint | None
 
 
 class SavedTrainings(t.NamedTuple):
-    """This controller's identity, and each training's ownership and starting point."""
+    """This controller's identity, each training's ownership, and each entry's files."""
 
     controller: str = ""
     owners: t.Mapping[str, Ownership] = {}
-    points: t.Mapping[str, StartingPoint] = {}
+    sources: t.Mapping[str, Sources] = {}
 
 
 def read(settings: Settings) -> SavedTrainings:
     """Return what the controller has now."""
     directory, declared = settings["p2p_networks_directory"], settings["p2p_trainings"] or {}
-    found = _ownership.find(directory)
-    points = {name: _point(entry, directory, found.get(name)) for name, entry in declared.items()}
-    return SavedTrainings(_ownership.controller(), {name: owner for name, (owner, _) in found.items()}, points)
+    found, sources = _ownership.find(directory), {}
+    for name, declaration in declared.items():
+        own = _of_series("saved", found[name][1]) if name in found else None
+        sources[name] = Sources(own, _named(declaration, directory), _longest(name, directory))
+    return SavedTrainings(_ownership.controller(), {name: owner for name, (owner, _) in found.items()}, sources)
 
 
-def _point(entry: Declaration, directory: str, own: tuple[Ownership, Series] | None) -> StartingPoint:
-    """Return the training's own set. Until its first iteration, the operator can still correct its source."""
-    saved = _of_series("saved", own[1]) if own else None
-    manifest = own[1].manifest() if own else None
-    if saved and (saved["iteration"] or saved["problem"]):
-        return saved
-    named = _named_series(entry["source"], directory) if entry["is_series"] else _network(entry["source"])
-    if not (saved and own and manifest and own[0]["source"] == entry["source"]):
-        return named
-    is_same = _series.digest_of(Path(named["path"])) in (None, manifest["files"].get(layout.BEST_NETWORK))
-    return saved if is_same else named
+def _longest(name: str, directory: str) -> StartingPoint | None:
+    def is_of_training(series: Series) -> bool:
+        base, folder = posixpath.split(series.record["path"])
+        return folder == name and base.endswith(BASE_SUFFIX)
+
+    candidates = filter(is_of_training, _network_archive.all_series(directory))
+    longest = max(candidates, key=Series.saved_iteration, default=None)
+    return _of_series("series", longest) if longest else None
 
 
 def _of_series(kind: t.Literal["saved", "series"], series: Series) -> StartingPoint:
-    manifest = series.manifest()
-    return {
-        "kind": kind,
-        "path": str(series.folder),
-        "iteration": manifest["iteration"] if manifest else 0,
-        "finished_at": manifest["finished_at"] if manifest else 0.0,
-        "problem": "" if manifest else f"{series.folder} has no complete set",
+    manifest, owner = series.manifest(), _ownership.of(series)
+    point: StartingPoint = {
+        **new_point(kind, str(series.folder)),
         "node": series.record["node"],
         "folder": series.record["path"],
+        "training": owner["name"] if owner else "",
     }
-
-
-def _named_series(source: str, directory: str) -> StartingPoint:
-    archive = Path(directory).expanduser().absolute()
-    folder = archive / Path(source).expanduser()
-    series = Series(folder.parent if folder.name == _series.SET else folder)
-    point = _of_series("series", series)
-    if series.folder.parent.parent.resolve() != archive.resolve():
-        return {**point, "problem": f"{source} is no series in {directory}"}
-    if owner := _ownership.of(series):
-        return {**point, "problem": f"{source} is the series of the training {owner['name']}"}
-    return point
-
-
-def _network(source: str) -> StartingPoint:
-    path, problem = Path(source).expanduser().absolute(), "can't be read"
-    with contextlib.suppress(OSError):
-        problem = ("" if _series.is_whole(path) else "is empty or cut off") if path.is_file() else "is not a file"
+    if manifest is None:
+        return {**point, "problem": f"{series.folder} has no complete set"}
+    first_network = manifest["files"].get(layout.BEST_NETWORK, "")
+    if manifest["iteration"]:
+        first_network = ""
+        with contextlib.suppress(OSError), (series.set_folder / layout.METRICS).open("rb") as rows:
+            first_network = metrics.first_network(rows.readline(metrics.MAX_ROW_BYTES))
     return {
-        "kind": "network",
-        "path": str(path),
-        "iteration": 0,
-        "finished_at": 0.0,
-        "problem": problem and f"its network {path} {problem}",
-        "node": "",
-        "folder": "",
+        **point,
+        "iteration": manifest["iteration"],
+        "finished_at": manifest["finished_at"],
+        "first_network": first_network,
+        "commit": manifest["commit"],
+        "options": _loop_options.of_command(manifest["command"]) if manifest["command"] else None,
     }
+
+
+def _named(declaration: Declaration, directory: str) -> StartingPoint:
+    source, archive = declaration["source"], Path(directory).expanduser().absolute()
+    if not declaration["is_series"]:
+        return _network(Path(source).expanduser().absolute())
+    folder = archive / Path(source).expanduser()
+    folder = (folder.parent if folder.name == _series.SET else folder).resolve()
+    if folder.parent.parent != archive.resolve():
+        return {**_of_series("series", Series(folder)), "problem": f"{source} is no series in {directory}"}
+    return _of_series("series", Series(archive / folder.relative_to(archive.resolve())))
+
+
+def _network(path: Path) -> StartingPoint:
+    point = new_point("network", str(path))
+    try:
+        if not path.is_file():
+            return {**point, "problem": f"its network {path} is not a file"}
+        if not _series.is_whole(path):
+            return {**point, "problem": f"its network {path} is empty or cut off"}
+    except OSError:
+        return {**point, "problem": f"its network {path} can't be read"}
+    return {**point, "first_network": _series.digest_of(path) or ""}

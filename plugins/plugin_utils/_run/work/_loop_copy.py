@@ -8,9 +8,12 @@ import shutil
 import time
 from pathlib import Path
 
+from ....module_utils._node import secrets
 from ....module_utils._node.model_copy import Source
 from ....module_utils._observation.schema import WorkFolder
 from ....module_utils._ringrift import layout
+from ....module_utils._training import runner
+from ....module_utils._training.records import State
 from ..._base import _series
 from ..._base._network_archive import Archive
 from ..._base._series import Manifest, Series
@@ -28,9 +31,15 @@ _NOTHING = Needs(0, "", "", None, {}, False)
 class LoopCopy:
     """One attempt. The next one continues with the downloads that it leaves."""
 
-    def __init__(self, node: Machine, work: WorkFolder, archive: Archive, revision: str = "") -> None:
-        """Prepare the copy. `revision` is the commit of the node's checkout, if the loop runs that."""
+    def __init__(
+        self, node: Machine, work: WorkFolder, archive: Archive, revision: str = "", state: State | None = None
+    ) -> None:
+        """Prepare the copy.
+
+        `revision` is the commit of the node's checkout, if the loop runs that. `state` is that of a declared training.
+        """
         self._node, self._work, self._archive, self._revision = node, work, archive, revision
+        self._state = state
         self._link = _model_transfer.Link()
 
     def run(self) -> Series:
@@ -86,13 +95,22 @@ class LoopCopy:
     def _download(self, path: str, source: Source) -> Path:
         return _model_transfer.download(self._node, path, source, self._archive.incoming, self._link)
 
+    def _finishing_command(self, series: Series) -> list[str]:
+        """Return the command line that has finished the last iteration. A declared training may already try another."""
+        if self._state is None:
+            return series.record["command"]
+        if self._state["trusted"]:
+            return secrets.mask_arguments(runner.loop_command(self._state["trusted"], self._work["path"]))
+        earlier = series.manifest()
+        return earlier["command"] if earlier else series.record["command"]
+
     def _store_set(self, series: Series, metrics: bytes, needs: Needs, files: dict[str, tuple[str, Path]]) -> None:
         digests = {name: digest for name, (digest, _path) in files.items()}
         manifest = Manifest(
             format=_series.FORMAT,
             iteration=needs.iteration,
             finished_at=float(self._work["metrics_at"] or time.time()),
-            command=series.record["command"],
+            command=self._finishing_command(series),
             # The metrics have the commit of the iteration, but abbreviate it.
             commit=self._revision if self._revision.startswith(needs.commit) and self._revision else needs.commit,
             files={layout.METRICS: hashlib.sha256(metrics).hexdigest(), **digests},

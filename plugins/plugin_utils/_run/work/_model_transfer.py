@@ -22,6 +22,8 @@ Machine = t.Callable[[t.Mapping[str, object], bool], t.Mapping[str, t.Any]]
 CONTROLLER: Machine = model_copy.run
 # A download fits its parts to the link, because a part that has not arrived at the deadline is lost.
 FIRST_PART_BYTES, PART_SECONDS = 512 * 1024, 5.0
+# A saved set leaves this much of the controller's disk free.
+CONTROLLER_RESERVE_BYTES = 10**9
 
 
 class TransferFailed(Exception):
@@ -76,7 +78,7 @@ def download(source: Machine, path: str, file: model_copy.Source, folder: Path, 
     folder.mkdir(exist_ok=True)
     with copy_path.open("ab", buffering=0) as stream:
         if stream.tell() < file["size"]:
-            model_copy.check_room(str(copy_path), file["size"] - stream.tell())
+            model_copy.check_room(str(copy_path), file["size"] - stream.tell(), CONTROLLER_RESERVE_BYTES)
         while (offset := stream.tell()) < file["size"]:
             began, size = time.time(), min(link.part_bytes, model_copy.PART_BYTES, file["size"] - offset)
             response = _step(source, step="read", path=path, modified=file["modified"], offset=offset, size=size)
@@ -94,13 +96,21 @@ def download(source: Machine, path: str, file: model_copy.Source, folder: Path, 
     return copy_path
 
 
-def copy(source: Machine, path: str, modified: float, target: Machine, copy_path: str, check_mode: bool) -> None:
+def copy(
+    source: Machine,
+    path: str,
+    modified: float,
+    target: Machine,
+    copy_path: str,
+    check_mode: bool,
+    reserve: int = model_copy.MIN_FREE_BYTES,
+) -> None:
     """Copy the model with this date, unless the same copy exists. A failure leaves no file. Raises TransferFailed."""
     model = inspect(source, path, modified)
     if model is None:
         raise TransferFailed("the node's response is invalid")
     new = {"path": copy_path, "size": model["size"], "sha256": model["sha256"], "modified": modified}
-    if not _step(target, check_mode, step="begin", **new)["changed"] or check_mode:
+    if not _step(target, check_mode, step="begin", reserve=reserve, **new)["changed"] or check_mode:
         return
     try:
         for offset in range(0, model["size"], model_copy.PART_BYTES):

@@ -38,7 +38,17 @@ def notes(state: RunState) -> list[str]:
         paths = {loop["path"]: loop["is_saved"] for loop in loops if name in retired | lost or loop["gone_at"]}
         if paths or name in retired:
             lines += _describe(directory, name, paths, name in retired)
-    return [_text.one_line(line) for line in lines]
+    return [_text.one_line(line) for line in [*lines, *_destroy_notes(state)]]
+
+
+def _destroy_notes(state: RunState) -> list[str]:
+    """Return the advice for machines that this run has declared gone. Their addresses may soon be a stranger's."""
+    if not state.request.gone or state.plan.get("refusals") or state.plan.get("failed"):
+        return []
+    return [
+        f"Destroy {_text.compact_names(state.request.gone)} at the provider. No run contacts a machine that is gone, "
+        "so one that returns bills unseen, and continues any training that it had."
+    ]
 
 
 def _describe(directory: str, name: str, is_saved: dict[str, bool], all_folders: bool) -> list[str]:

@@ -6,7 +6,8 @@
 import typing as t
 
 from ..._base import _changes
-from .._state import RunState
+from ..._records._training_types import TrainingWork
+from .._state import TRAINING_STEPS, RunState
 
 
 def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
@@ -17,24 +18,18 @@ def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
     )
     if refusal or state.stopped or first.get("refusals") or first.get("moved") or has_second_pass:
         return {}
-    work = last.get("trainings")
-    return {"work": work} if work and (work["stops"] or work["starts"]) else {}
+    plan = last.get("trainings")
+    if not (plan and (plan["stops"] or plan["starts"])):
+        return {}
+    moving = [node for node, stop in plan["stops"].items() if stop["successor"]]
+    return {"work": TrainingWork(stops=plan["stops"], starts=plan["starts"]), "moving": moving}
 
 
 def failures(state: RunState) -> list[str]:
     """Return the steps that have failed."""
-    nodes = dict.fromkeys([*state.trainings["stops"], *state.trainings["starts"]]) if state.trainings else {}
-    results = (
-        (name, result)
-        for name in nodes
-        for result in (
-            state.node(name).training_installed,
-            state.node(name).training_stopped,
-            state.node(name).training_started,
-        )
-    )
-    return [
-        f"{name}: {_changes.failure_reason(result)}"
-        for name, result in results
-        if result.get("failed") or result.get("unreachable")
-    ]
+    messages = []
+    for name in dict.fromkeys([*state.trainings["stops"], *state.trainings["starts"]]):
+        results = (result for step, result in state.node(name).final_steps.items() if step in TRAINING_STEPS)
+        failed = (result for result in results if result.get("failed") or result.get("unreachable"))
+        messages += [f"{name}: {_changes.failure_reason(result)}" for result in failed]
+    return messages

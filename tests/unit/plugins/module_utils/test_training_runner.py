@@ -6,6 +6,7 @@
 import json
 import os
 import pwd
+import re
 import subprocess
 import sys
 import threading
@@ -17,7 +18,15 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Fi
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import job_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import command_actions, on_start_edit
-from ansible_collections.ringrift.p2p.plugins.module_utils._training import records, runner, startup
+from ansible_collections.ringrift.p2p.plugins.module_utils._training import (
+    program,
+    records,
+    runner,
+    startup,
+    supervision,
+    trial,
+    variables,
+)
 
 LOOP = Path(__file__).resolve().parents[3] / "fixtures/fieldlike/ai_service" / layout.TRAINING_LOOP
 SAMPLE = Path(__file__).resolve().parents[3] / "fixtures/training.json"
@@ -32,32 +41,53 @@ class Node:
         self.entry = {**sample, "name": "lane", "base": str(folder), "user": pwd.getpwuid(os.getuid()).pw_name}
         self.declare(iterations=2, version=self.version("a"))
 
-    def version(self, commit, *options, source=None, attempt=""):
+    def version(self, commit, *options, source=None, **changes):
         code = self.base / records.CODE / commit
         for folder in ("scripts", "venv/bin"):
             (code / folder).mkdir(parents=True, exist_ok=True)
         (code / layout.TRAINING_LOOP).write_text(source or LOOP.read_text())
         if not (code / "venv/bin/python").exists():
             (code / "venv/bin/python").symlink_to(sys.executable)
-        return {"commit": commit, "code": str(code), "options": list(options), "attempt": attempt}
+        return {**self.entry["version"], "commit": commit, "code": str(code), "options": list(options), **changes}
+
+    def with_fault(self, commit, statement, stage="selfplay_done", in_trial=False, **changes):
+        """Return a version whose loop runs a statement at a stage of its iterations, or of its trial."""
+        usual = "    def stage(self, number, stage):\n"
+        condition = f"stage == {stage!r} and self.options.skip_probes == {in_trial}"
+        faulty = f"{usual}        import os\n        if {condition}: {statement}\n"
+        return self.version(commit, source=LOOP.read_text().replace(usual, faulty), **changes)
+
+    def log(self):
+        return Path(records.log_file(self.entry)).read_text()
+
+    def state(self):
+        return records.state_of(self.entry, Files().text(f"{self.base}/{records.STATE}"))
 
     def declare(self, **changes):
         self.entry.update(changes)
         runner._replace(Path(records.ENTRY), json.dumps(self.entry).encode())
 
-    def run(self):
+    def run(self, image=None):
         with open(self.base / records.LOCK, "ab") as lock:
-            runner.Runner(self.entry, lock.fileno()).run()
-        return records.state_of(self.entry, Files().text(f"{self.base}/{records.STATE}"))
+            runner.Runner(self.entry, lock.fileno(), image).run()
+        return self.state()
+
+    def run_program(self):
+        with open(self.base / "program", "ab") as stream:
+            program.work_until_done(self.entry, {}, stream.fileno())
+        return self.state()
 
     def iterations(self):
         return [json.loads(line)["iteration"] for line in (self.work / layout.METRICS).read_text().splitlines()]
 
     def during_iteration(self, act):
-        thread = threading.Thread(target=self.run)
+        self.once(lambda: (self.work / layout.PROGRESS).exists(), act, self.run)
+
+    def once(self, condition, act, run):
+        thread = threading.Thread(target=run, daemon=True)
         thread.start()
         deadline = time.monotonic() + 60
-        while not (self.work / layout.PROGRESS).exists():
+        while not condition():
             assert time.monotonic() < deadline
             time.sleep(0.02)
         act()
@@ -66,7 +96,8 @@ class Node:
 
 @pytest.fixture
 def node(tmp_path, monkeypatch):
-    for name in ("ENTRY", "STOP"):
+    monkeypatch.setattr(records, "FOLDER", str(tmp_path))
+    for name in ("ENTRY", "STOP", "WRITE_ERROR"):
         monkeypatch.setattr(records, name, str(tmp_path / name))
     monkeypatch.setattr(runner, "POLL_SECONDS", 0.02)
     monkeypatch.setattr(runner, "RETRY_SECONDS", 0.0)
@@ -90,8 +121,8 @@ def test_three_iterations_without_a_row_stop_it_until_the_next_attempt(node):
     source = LOOP.read_text().replace("EXPORT_WORKS = True", f"EXPORT_WORKS = '{records.TRIAL}' in str(sys.argv)")
     node.declare(version=node.version("b", source=source))
     assert "3 iterations in a row have failed" in node.run()["error"]
-    log = Path(records.log_file(node.entry)).read_text()
-    assert node.run()["error"] and Path(records.log_file(node.entry)).read_text() == log
+    log = node.log()
+    assert node.run()["error"] and node.log() == log
     node.declare(version=node.version("b", attempt="later"))
     assert not node.run()["error"] and node.iterations() == [1, 2]
     assert len(list(node.work.glob(f"*{layout.SKIP_SUFFIX}.*"))) == 1
@@ -136,6 +167,184 @@ def test_a_kill_ends_the_loop_and_no_other_process(node):
             process.kill()
 
 
+# --- the trial ---
+
+
+@pytest.mark.parametrize("stage", ["selfplay_done", "evaluation_started"])
+def test_the_trial_passes_every_stage(node, stage):
+    node.declare(version=node.with_fault("b", "raise RuntimeError('it breaks')", stage, in_trial=True))
+    assert "the trial has failed: RuntimeError: it breaks" in node.run()["error"]
+    assert not (node.work / layout.PROGRESS).exists()
+
+
+def test_the_trial_has_a_time_limit(node, monkeypatch):
+    monkeypatch.setattr(trial, "TRIAL_SECONDS", 1.0)
+    node.declare(version=node.with_fault("b", "time.sleep(600)", in_trial=True))
+    assert "has not reached its evaluation within" in node.run()["error"]
+
+
+def test_the_trial_leaves_nothing_and_sends_no_heartbeat(node):
+    heartbeat = node.base / "bin" / layout.HEARTBEAT_PROGRAM
+    heartbeat.parent.mkdir()
+    heartbeat.write_text(f"#!/bin/sh\ntouch {node.base}/sent\n")
+    heartbeat.chmod(0o755)
+    litter = "subprocess.run(['aws'], check=True); os.mkdir('checkpoints'); __import__('tempfile').mkdtemp('-litter')"
+    node.declare(version=node.with_fault("b", litter, in_trial=True), iterations=1)
+    assert not node.run({"PATH": f"{heartbeat.parent}:/usr/bin:/bin", "TMPDIR": str(node.base)})["error"]
+    assert not [path for pattern in ("sent", "checkpoints", "*-litter") for path in node.base.rglob(pattern)]
+
+
+def test_the_trial_before_a_move_starts_no_iteration_and_falls_back(node):
+    state = {**records.new_state(node.entry["placement"]), "trusted": node.entry["version"]}
+    entry = {**node.entry, "version": node.version("a", "--bord-type=x")}
+    Path(records.ENTRY).unlink()
+    proved = runner.MoveTrial(entry, state, str(node.work), {}, {}).prove()
+    assert (proved["version"], proved["rejected"]) == (node.entry["version"], entry["version"])
+    assert node.iterations() == []
+    assert not (node.base / records.STATE).exists()
+
+
+# --- failed iterations ---
+
+
+def test_a_version_that_fails_three_iterations_gives_way_to_the_trusted_one(node):
+    trusted = node.run()["trusted"]
+    source = LOOP.read_text().replace("EXPORT_WORKS = True", "EXPORT_WORKS = '--skip-probes' in sys.argv")
+    node.declare(version=node.version("b", source=source), iterations=3)
+    state = node.run()
+    assert (state["version"], state["rejected"]) == (trusted, node.entry["version"])
+    assert "3 iterations in a row have failed" in state["rejection"]
+    assert node.iterations() == [1, 2, 3]
+
+
+def test_a_hanging_iteration_is_ended_and_repeated(node, monkeypatch):
+    monkeypatch.setattr(supervision, "STALL_SECONDS", 3.0)
+    hang_once = f"os.path.exists('{node.base}/hung') or (open('{node.base}/hung', 'x'), os.kill(os.getpid(), 19))"
+    node.declare(version=node.with_fault("b", hang_once), iterations=1)
+    assert node.run()["failures"] == 0
+    assert "the iteration has failed: the loop wrote nothing" in node.log()
+    assert node.iterations() == [1]
+
+
+def test_neither_a_suspension_nor_a_loop_that_writes_counts_as_a_hang(tmp_path, monkeypatch):
+    now = [0.0]
+    for clock in ("time", "monotonic"):
+        monkeypatch.setattr(time, clock, lambda: now[0])
+    watch = supervision.HangWatch(tmp_path)
+
+    def hangs_within(seconds, step=200):
+        for _poll in range(seconds // step):
+            now[0] += step
+            watch.poll()
+        return watch.has_hung
+
+    assert not hangs_within(14000)
+    assert not hangs_within(86400, step=86400)
+    (tmp_path / "iter_001_selfplay_0f.jsonl").write_text("{}")
+    assert not hangs_within(14000)
+    assert hangs_within(800)
+
+
+@pytest.mark.parametrize(
+    ("fault", "counts_kills", "kind", "text"),
+    [
+        ("os.kill(os.getpid(), 11)", False, "signal", "killed by SIGSEGV"),
+        ("os.kill(os.getpid(), 9)", True, "memory", "an OOM kill"),
+        ("raise KeyError('policy')", False, "error", "KeyError: 'policy'"),
+    ],
+)
+def test_each_failure_is_named(node, monkeypatch, fault, counts_kills, kind, text):
+    monkeypatch.setattr(supervision, "oom_kills", time.monotonic_ns if counts_kills else lambda: 0)
+    node.declare(version=node.with_fault("b", fault, "selfplay_started"))
+    state = node.run()
+    assert (state["failure_kind"], state["failures"]) == (kind, 3)
+    assert text in state["error"]
+    assert len(re.findall(r"(?m)^\d{4}-\S+Z runner: (starting an iteration|the iteration has failed)", node.log())) == 6
+
+
+def test_a_runner_that_has_given_up_tries_again_at_its_next_start(node):
+    node.declare(version=node.with_fault("b", f"os.stat('{node.base}/repaired')", "selfplay_started"), iterations=1)
+    assert node.run_program()["error"]
+    (node.base / "repaired").touch()
+    assert not node.run_program()["error"]
+    assert node.iterations() == [1]
+
+
+@pytest.mark.parametrize("name", [f"{records.STATE}.new", "lane.log"])
+def test_a_runner_that_cannot_write_publishes_the_error_until_it_can(node, monkeypatch, name):
+    monkeypatch.setattr(runner, "RETRY_SECONDS", 0.2)
+    (node.base / name).symlink_to("/dev/full")
+    node.declare(iterations=1)
+    node.once(
+        lambda: "No space left" in (Files().text(records.WRITE_ERROR) or ""),
+        (node.base / name).unlink,
+        node.run_program,
+    )
+    assert node.iterations() == [1]
+    assert not os.path.exists(records.WRITE_ERROR)
+
+
+def test_a_runner_whose_program_is_replaced_leaves_after_its_iteration(node):
+    node.declare(iterations=9, version=node.version("a", "--games-per-iter=15"))
+    node.once((node.work / layout.PROGRESS).exists, (node.base / "program").unlink, node.run_program)
+    assert node.iterations() == [1]
+
+
+# --- the GPU and the variables ---
+
+
+def gpu_version(node, commit, broken_while):
+    """Return a version for a GPU, whose test of CUDA fails while a file exists."""
+    version = node.version(commit, gpus=[["580.65", "9.0"]])
+    python = Path(version["code"], "venv/bin/python")
+    python.unlink()
+    test = f"[ ! -e {broken_while} ] && exit; echo 'RuntimeError: Error 802: system not yet initialized'; exit 1"
+    python.write_text(f'#!/bin/sh\nif [ "$1" = -c ]; then {test}; fi\nexec {sys.executable} "$@"\n')
+    python.chmod(0o755)
+    return version
+
+
+@pytest.mark.parametrize("finished", [0, 1])
+def test_it_waits_for_cuda_without_counting_a_failure(node, finished):
+    fault = node.base / "no-cuda"
+    node.declare(version=gpu_version(node, "b", fault), iterations=finished)
+    node.run()
+    fault.touch()
+    node.declare(iterations=finished + 1)
+
+    def repair():
+        assert node.state()["failures"] == 0
+        assert "starting" not in node.log().rpartition("finished iteration")[2]
+        fault.unlink()
+
+    node.once(lambda: "Error 802" in node.state()["gpu_error"], repair, node.run)
+    assert len(node.iterations()) == finished + 1
+    assert not node.state()["gpu_error"]
+
+
+def test_a_new_environment_without_cuda_is_rejected_if_the_current_one_has_it(node):
+    node.declare(version=gpu_version(node, "b", node.base / "never"), iterations=1)
+    node.run()
+    node.declare(version=gpu_version(node, "c", node.base), iterations=2)
+    state = node.run()
+    assert "CUDA does not work" in state["rejection"]
+    assert node.iterations() == [1, 2]
+
+
+def test_the_loop_gets_one_set_of_variables_whose_values_no_error_shows(node, monkeypatch):
+    monkeypatch.setenv("OF_THE_LOGIN", "1")
+    own = {"WANDB_PROJECT": "unspoken-words", "SHARED": "operator"}
+    Path(variables.path_of(variables.digest(own))).write_text(json.dumps(own))
+    names = ("OF_THE_LOGIN", "OF_THE_IMAGE", "WANDB_PROJECT")
+    fault = f"raise ValueError([os.environ['SHARED'][:2], *map(os.environ.get, {names})])"
+    node.declare(version=node.with_fault("b", fault, in_trial=True, variables=variables.digest(own)))
+    error = node.run({"OF_THE_IMAGE": "2", "SHARED": "image"})["error"]
+    assert "ValueError: ['op', None, '2', '********']" in error
+
+
+# --- how it starts ---
+
+
 def test_nothing_takes_the_runner_for_a_job():
     argv = ["/usr/bin/python3", "-I", records.RUNNER]
     assert job_processes.kind_of(argv) is None and not layout.KILLED_WORDS.search(" ".join([*argv, runner.CORDON]))
@@ -154,9 +363,9 @@ def test_the_hook_comes_before_the_script_s_commands_and_beside_the_orchestrator
 
 def test_the_sample_of_the_stored_format_opens_and_a_later_one_is_refused():
     sample = json.loads(SAMPLE.read_text())
-    entry = records.load(json.dumps(sample["entry"]))
+    entry = records.entry_of(json.dumps(sample["entry"]))
     state = records.state_of(entry, json.dumps(sample["state"]))
     assert (entry.keys(), state.keys()) == (records.Entry.__required_keys__, records.State.__required_keys__)
     assert state["version"] == entry["version"]
     with pytest.raises(ValueError, match="later release"):
-        records.load(json.dumps({**entry, "format": records.FORMAT + 1}))
+        records.entry_of(json.dumps({**entry, "format": records.FORMAT + 1}))

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plan for a training that stays on its machine. Pure."""
+
+from .....module_utils._release.new_checkout import Installation
+from .....module_utils._training import records
+from .....module_utils._training.records import Entry
+from . import _entry, _obstacles, _wording
+from ._holders import Holder
+from ._planning import Planning
+from ._training import Training
+
+
+def plan(planning: Planning, training: Training, holder: Holder) -> None:
+    """Give the training its current entry, and a runner unless it has finished or failed."""
+    node = holder.node
+    settings = None if planning.why_untouchable(node) else planning.settings_of(node)
+    is_held = holder.declared["is_stopped_by_hand"] and not planning.is_named(node)
+    desired = _entry.desired(planning.survey, training, settings, holder) if settings and not is_held else None
+    if desired is None:
+        return
+    entry = desired.entry
+    if holder.iteration >= entry["iterations"]:
+        entry.update({"version": holder.entry["version"], "format": holder.entry["format"]})
+        if entry != holder.entry:
+            _add_start(planning, holder, entry, None)
+        return
+    if _gets_another_attempt(planning, holder, entry):
+        entry["version"]["attempt"] = planning.survey.inputs.run_id
+    if planning.may_place:
+        _add_remaining(planning, holder)
+    if dangers := "; ".join(_obstacles.dangers(planning, node)):
+        planning.report(node, f"{holder.name} is not safe there: {dangers}", "training_blocked", not holder.is_running)
+        if not holder.is_running:
+            return
+    lacks_runner = holder.phase in ("stopped", "finished")
+    if entry != holder.entry or lacks_runner or not holder.service["is_enabled"]:
+        has_code = entry["version"] == holder.entry["version"]
+        _add_start(planning, holder, entry, None if has_code else desired.installation)
+        planning.plan["variables"][node] = desired.variables
+
+
+def resume(planning: Planning, training: Training) -> None:
+    """Let a training continue as it is, if it has stopped for a move or a change that can't be made."""
+    holder = training.holder
+    if holder is None or holder.phase not in ("stopping", "stopped") or holder.declared["is_stopped_by_hand"]:
+        return
+    is_unfit = training.has_lost_files or any(_obstacles.dangers(planning, holder.node))
+    if planning.may_place and not (is_unfit or planning.why_untouchable(holder.node)):
+        _add_start(planning, holder, {**holder.entry, "format": records.FORMAT, "is_stopping": False}, None)
+
+
+def _gets_another_attempt(planning: Planning, holder: Holder, entry: Entry) -> bool:
+    """Return whether to try a version again: if `-l` names the node, or if a failed training has a changed entry."""
+    if holder.phase == "failed":
+        return planning.is_named(holder.node) or entry != holder.entry
+    return planning.is_named(holder.node) and holder.declared["state"]["rejected"] == entry["version"]
+
+
+def _add_remaining(planning: Planning, holder: Holder) -> None:
+    match holder.phase:
+        case "proving":
+            planning.add_remaining(holder.node, "training", f"{holder.name} is in its trial")
+        case "waiting":
+            planning.add_remaining(holder.node, "failed", f"{holder.name} is waiting for its GPU")
+        case "stopped" | "failed" | "finished":
+            planning.add_remaining(holder.node, "failed", f"{holder.name} does not run")
+
+
+def _add_start(planning: Planning, holder: Holder, entry: Entry, installation: Installation | None) -> None:
+    name, node, text = holder.name, holder.node, _wording.change(holder, entry)
+    if holder.is_running and entry != holder.entry:
+        planning.report(node, f"{name} is to {text}", "training_differs")
+    elif holder.is_running:
+        planning.report(node, f"{name} would not return after a reboot", "training_differs")
+    if not planning.may_change:
+        return
+    planning.add_line(name, f"on {node}, {text}")
+    planning.plan["effects"].append(f"run {name} on {node}")
+    planning.plan["starts"][node] = {
+        "entry": entry,
+        "former_entry": holder.entry,
+        "installation": installation,
+        "placement": None,
+        "is_running": holder.phase in ("running", "stopping"),
+    }
