@@ -45,6 +45,9 @@ def _refuse(planning: Planning, training: Training, problem: str, reasons: list[
     planning.report(subject, f"{name} {problem}: {'; '.join(reasons)}", "training_blocked", not training.is_running)
     if planning.may_place and (node := subject or next(iter(planning.survey.scope), None)):
         planning.add_remaining(node, "skipped", f"{name} {problem}: {reasons[0]}")
+    # The result of a repair only shows its most severe findings.
+    if planning.may_place and not planning.survey.traits.only_diagnoses:
+        planning.add_line(name, f"{problem}: {'; '.join(reasons)}")
     _updates.resume(planning, training)
 
 
