@@ -170,6 +170,9 @@ class ActionModule(node_info.ActionModule):
 
         updates = arguments["first"] and state.request.traits.updates
         queries_others = name in setup["askers"]
+        # Only the plan of an installation depends on the result at a dead machine's port.
+        skipped_leaders = () if state.request.traits.installs else setup["vanished"]
+        leaders = {other: at for other, at in setup["possible_leaders"].items() if other not in skipped_leaders}
         node_options = {
             "path": state.node(name).installation.get("folder") or rendered("p2p_path"),
             "python": self._requested_python(task_vars),
@@ -183,7 +186,7 @@ class ActionModule(node_info.ActionModule):
             "node_id": name,
             "files": setup["files"],
             "candidates": setup["candidates"],
-            "leaders": setup["possible_leaders"],
+            "leaders": leaders,
             "window": settings["p2p_window"],
             "patience": _probe_plan.FIRST_CHECK_SECONDS,
             "brief": True,

@@ -122,6 +122,12 @@ def test_every_node_tries_the_ports_of_the_voters_and_coordinators(monkeypatch):
     assert len(leaders) == 4
 
 
+@pytest.mark.parametrize(("task", "is_tried"), [("diagnose", False), ("stabilize", True)])
+def test_only_a_task_that_installs_tries_the_port_of_a_vanished_voter(monkeypatch, task, is_tried):
+    leaders = options_for(monkeypatch, healthy.hosts_file(3, 3), task, vanished=["vultr-1"])["leaders"]
+    assert ("vultr-1" in leaders, "nebius-2" in leaders) == (is_tried, True)
+
+
 def test_an_update_asks_for_the_commit_of_main(monkeypatch):
     assert options_for(monkeypatch, healthy.hosts_file(3, 3), task="update")["revision"] == "main"
 
@@ -148,10 +154,10 @@ def test_the_public_port_is_tried_while_the_node_is_observed(monkeypatch, drops)
     assert result.get("drops_connections", False) is drops
 
 
-def options_for(monkeypatch, hosts_file, task="stabilize", **variables):
+def options_for(monkeypatch, hosts_file, task="stabilize", vanished=(), **variables):
     setup = _probe_plan.plan_probes(hosts_file.encode(), "hosts.yaml", healthy.SETTINGS, ["hetzner-0"])
     state = types.SimpleNamespace(
-        setup={**setup, "settings": healthy.SETTINGS, "activity": _activity.empty()},
+        setup={**setup, "settings": healthy.SETTINGS, "activity": _activity.empty(), "vanished": vanished},
         is_verifying=False,
         expected_nodes=list,
         node=lambda _name: NodeResults({}),
