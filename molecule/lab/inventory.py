@@ -125,6 +125,8 @@ def write(known, chosen, only):
                 # All nodes share the processors of one machine.
                 "p2p_answer_limit": 300,
                 "p2p_soak": 5,
+                # No scenario may leave a scheduled check on the machine that runs it.
+                "p2p_check_interval": 0,
                 # A cluster of its own: its lease is not that of the operator's other clusters.
                 "p2p_lease_path": os.path.join(WORK, "restart.lease"),
                 "p2p_reports_directory": REPORTS,

@@ -15,6 +15,7 @@ from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._diagnosis import _cluster_state
 from ..plugin_utils._facts import _rare_heartbeats
+from ..plugin_utils._monitoring import _schedule_choice
 from ..plugin_utils._records._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
@@ -22,7 +23,7 @@ from ..plugin_utils._run.check import _heartbeat_wait, _probe_plan, _voter_hosts
 from ..plugin_utils._run.mac import _mac_outcome
 from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _waves
 from ..plugin_utils._run.plan.trainings import _holders
-from ..plugin_utils._run.request import _inputs, _leases, _pause, _stated_request, _task_context
+from ..plugin_utils._run.request import _command_line, _inputs, _leases, _pause, _stated_request, _task_context
 from ..plugin_utils._run.resume import _fulfilment
 from ..plugin_utils._run.resume._task_memory import TaskMemory
 from ..plugin_utils._run.work import _finalize, _hosts_file_sharing, _model_copies, _preparation, _soak, _training_turn
@@ -147,6 +148,9 @@ class ActionModule(_task_context.RunAction):
             # A step that needs it reports the error.
             with contextlib.suppress(OSError):
                 _ownership.create_controller()
+                # An interval of 0 on the command line also holds for later runs.
+                if "p2p_check_interval" in _command_line.typed_variables() and not turn["schedules"]:
+                    _schedule_choice.record()
         return turn
 
     def _pause(self, state: RunState) -> ActionResult:

@@ -230,6 +230,7 @@ class _Check:
             selected=state.plan.get("selected"),
             not_started=_waves.not_started(state),
             busy=_waves.skipped_for_jobs(state),
+            reserved_nodes=state.plan.get("reserved_nodes"),
         )
         run_plan = _soak.with_failed_change(self._evaluate(inputs), state)
         run_plan["look_again"] = _finalize.needs_another_check(run_plan["before"]["state"], state.health_wait)

@@ -5,6 +5,8 @@
 
 import contextlib
 import json
+import os
+import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._training import records
@@ -37,6 +39,14 @@ class Scene:
 
     def declare(self, node=None, **changes):
         self.settings(p2p_trainings={"lane": self.entry(node, **changes)})
+
+    def describe(self, node, *lines):
+        """Replace the role and the GPU in a node's entry of the hosts file."""
+        path = self.cluster.hosts_file
+        block = re.search(rf"(?m)^  {node}:\n(    .*\n)+", path.read_text())[0]
+        kept = re.sub(r"(?m)^    (role|gpu):.*\n", "", block)
+        path.write_text(path.read_text().replace(block, kept + "".join(f"    {line}\n" for line in lines)))
+        os.utime(path, (self.cluster.now, self.cluster.now))
 
     def other_network(self, content="another one"):
         path = self.cluster.folder / f"{content}.pth"

@@ -608,6 +608,8 @@ class WorkFolder(t.TypedDict):
     lacks: list[str]
     copied_at: float | None
     copy_error: str | None
+    # The folder of the set on the controller, once it is saved.
+    saved_set: str
 
 
 class DeclaredTraining(t.TypedDict):

@@ -91,3 +91,7 @@ PUBLIC_VARIABLES = (
 def is_switched_on(value: object) -> bool:
     """Return whether a work switch with this value is on. Unlike RingRift's other switches, it does not accept `on`."""
     return str(value).strip().lower() in ("1", "true", "yes")
+
+
+# With this option, a worker starts no self-play, neither for the leader nor to keep its GPU busy.
+TRAINING_ONLY_OPTION = "--training-only"

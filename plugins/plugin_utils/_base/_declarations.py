@@ -10,6 +10,9 @@ from ...module_utils._ringrift import layout
 from ._loop_options import OWN_OPTIONS
 from ._name_matching import NameMatcher
 
+# All of RingRift's published runs have these. The loop's own defaults lower the learning rate twice, which has stopped
+# the learning.
+DEFAULT_OPTIONS = {"--lr": "5e-5", "--lr-schedule": "fixed"}
 KEYS = ("node", "network", "series", "iterations", "options", "revision")
 
 
@@ -96,4 +99,8 @@ def _options(options: object) -> tuple[list[str], list[str]]:
             problems.append(f"options has {option[2:]} twice")
         else:
             words[option] = [] if value is False else [option] if value is True else [f"{option}={value}"]
+    for option, value in DEFAULT_OPTIONS.items():
+        is_abbreviated = any(option.startswith(given) for given in words.keys() - DEFAULT_OPTIONS.keys())
+        if not (option in words or is_abbreviated):
+            words[option] = [f"{option}={value}"]
     return [word for option in sorted(words) for word in words[option]], problems

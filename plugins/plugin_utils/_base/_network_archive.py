@@ -121,6 +121,7 @@ class Archive:
             is_current = record["signature"] == work["signature"] and work["command"] in ([], record["command"])
             if is_current and series.is_intact():
                 work["is_saved"], work["lacks"] = not record["lacks"], record["lacks"]
+                work["saved_set"] = str(series.set_folder)
         return work
 
     def locked(self, deadline: float | None = None) -> t.ContextManager[None]:

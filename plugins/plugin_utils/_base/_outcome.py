@@ -20,7 +20,7 @@ StepName = t.Literal[
     "installed", "fetched", "configured", "unlocked", "watched", "restarted", "rolled_back", "gone_forward",
     "hosts_file_restored", "followed", "withdrawn", "rivals_put_back", "firewall_kept", "settings_created",
     "leader_edited", "purged", "models_copied", "networks_saved", "token_created", "training_installed",
-    "training_stopped", "training_proved", "training_handed_over", "training_started", "training_released",
+    "training_stopped", "training_proved", "training_handed_over", "training_started", "training_released", "scheduled",
 ]  # fmt: skip
 
 

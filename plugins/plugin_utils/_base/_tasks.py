@@ -86,15 +86,18 @@ class Traits(t.NamedTuple):
 
 
 _MEMBERS = ("p2p_leader", "p2p_gone")
+# A run that starts a training schedules the check.
+_OF_STARTS = (*_MEMBERS, "p2p_check_interval")
 _REPAIR = Traits(changes_nodes=True, settings=_MEMBERS)
 _CHECK = Traits(only_reads=True, only_diagnoses=True, hands_over_mac=True, takes_tags=True, settings=_MEMBERS)
 _LONG_TASK = _REPAIR._replace(changes_mac=True, has_long_wait=True, needs_only_goal=True)
 
 # A message suggests the first task that reads a setting.
 TASKS: dict[Playbook, Traits] = {
-    "stabilize": _REPAIR._replace(installs=True, hands_over_mac=True, takes_tags=True),
+    "schedule": Traits(settings=("p2p_check_interval",)),
+    "stabilize": _REPAIR._replace(installs=True, hands_over_mac=True, takes_tags=True, settings=_OF_STARTS),
     "setup": _LONG_TASK._replace(
-        goal="protect", sets_up=True, installs=True, needs_only_goal=False, has_last_steps=True
+        goal="protect", sets_up=True, installs=True, needs_only_goal=False, has_last_steps=True, settings=_OF_STARTS
     ),
     "update": _LONG_TASK._replace(goal="update"),
     "restart": _LONG_TASK._replace(goal="restart", hands_over_mac=True),
@@ -103,10 +106,9 @@ TASKS: dict[Playbook, Traits] = {
     "recover": _REPAIR._replace(recovers=True, settings=(*_MEMBERS, "p2p_survivors")),
     "protect": _REPAIR._replace(goal="protect", only_protects=True, hands_over_mac=True),
     "diagnose": _CHECK._replace(is_lenient=True),
-    "plan": _CHECK._replace(installs=True),
+    "plan": _CHECK._replace(installs=True, settings=_OF_STARTS),
     "status": Traits(only_reads=True, is_lenient=True),
     "bundle": Traits(only_reads=True, is_lenient=True, settings=("p2p_run", "p2p_mask_addresses")),
-    "schedule": Traits(settings=("p2p_check_interval",)),
     "pause": Traits(settings=("p2p_pause_reason",)),
     "resume": Traits(),
     "fetch_hosts_file": Traits(),

@@ -100,6 +100,12 @@ def _is_leader_unreachable(state: ClusterState, responses: t.Mapping[str, View])
     return leader not in responses and any(has_heartbeat(view, leader) for view in responses.values())
 
 
+def without_cluster(state: ClusterState) -> ClusterState:
+    """Return the state of machines that only train. None is expected to connect, so no quorum or leader is missing."""
+    empty = without_skipped(state, state["nodes"])
+    return {**empty, "quorum": {**state["quorum"], "majority": 0, "ok": True}, "leader_agreed": True}
+
+
 def without_skipped(state: ClusterState, skipped: t.Container[str]) -> ClusterState:
     """Return the state without the `skipped` nodes among the expected ones.
 

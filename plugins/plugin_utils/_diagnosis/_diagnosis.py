@@ -14,7 +14,7 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._topology._types import ClusterPlan
 from . import _activity, _repairs, _view
-from ._rules import RULES
+from ._rules import RULES, RULES_WITHOUT_CLUSTER
 from ._types import Diagnosis, DiagnosisContext, NodeDiagnosis
 from ._view import ClusterView
 from .cluster import _voters
@@ -29,7 +29,7 @@ def diagnose(
     """Return the findings about a cluster, and the work that follows from them."""
     view = _stalls.with_delays(_tracking.with_activity(_view.build(cluster, plan, observations, settings, context)))
     findings: list[Finding] = []
-    for rule in RULES:
+    for rule in RULES if context.has_cluster else RULES_WITHOUT_CLUSTER:
         findings = [*findings, *rule(view._replace(findings=findings))]
     findings = _with_possible_repairs(findings, view)
     deferred = _repairs.deferred_nodes(findings, view.state, view.observed, context.targets)
@@ -60,6 +60,8 @@ def diagnose(
     unresolved = _repairs.remaining_problems(
         findings, view.state, required, without_seeds, all_voters, view.statuses, quorum_status
     )
+    if not context.has_cluster:
+        unresolved = {f"{name} can't be checked": [(name, "UNREACHABLE")] for name in nodes if name in view.unobserved}
     problems = [*context.refused, *unresolved]
     cluster_work = _workers.work_of(view)
     summaries = {name: _node(name, codes[name], view) for name in view.members}
@@ -74,6 +76,7 @@ def diagnose(
         "healthy": not problems and not any(finding["severity"] in _catalogue.SEVERE for finding in findings),
         "nodes": summaries,
         "activity": view.activity,
+        "has_cluster": context.has_cluster,
         "has_queue": cluster_work.queue is not None,
     }
 

@@ -27,6 +27,7 @@ from .node import (
 )
 from .work import (
     _abandoned,
+    _idle_trainers,
     _jobs,
     _leaders_list,
     _logs,
@@ -115,9 +116,22 @@ RULES: tuple[Rule, ...] = (
     _models.find,
     _loops.find,
     _loops.check_declarations,
+    _idle_trainers.find,
     _jobs.check_progress,
     _queue.check_queue,
     _logs.check_killed_trainings,
     _logs.find,
     _logs.find_on_leader,
+)
+# These apply if the machines only train.
+RULES_WITHOUT_CLUSTER: tuple[Rule, ...] = (
+    _unreachable.find,
+    _gone_machines.find,
+    _failed_probes.find,
+    _skipped_nodes.left_by_run,
+    _machine.check_disk,
+    _gpus.find,
+    _loops.find,
+    _loops.check_declarations,
+    _idle_trainers.find,
 )

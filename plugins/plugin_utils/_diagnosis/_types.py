@@ -57,6 +57,8 @@ class DiagnosisContext(t.NamedTuple):
     # Those of them that only run a declared training, and how the trainings differ from their entries.
     only_trains: t.Collection[str] = ()
     trainings: t.Sequence[Finding] = ()
+    # Without a cluster, every machine only trains.
+    has_cluster: bool = True
     # No cluster can exist until the new machines have been installed.
     awaits_peers: bool = False
     # HOSTS_FILE_OLDER, if the voters have a newer hosts file.
@@ -155,6 +157,8 @@ class NodeDiagnosis(_NodeDiagnosis, total=False):
 
 class _OptionalConclusions(t.TypedDict, total=False):
     activity: Activity
+    # False if the machines only train.
+    has_cluster: bool
     # The leader's work queue could be read.
     has_queue: bool
     # False if an error prevented the diagnosis. Otherwise the key is missing.

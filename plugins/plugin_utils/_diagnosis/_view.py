@@ -126,6 +126,8 @@ def build(
     # A voter that is not a member cannot vote, whether or not its heartbeats arrive.
     statuses.update((name, "failed") for name in voters if name not in members)
 
+    if not context.has_cluster:
+        state = _cluster_state.without_cluster(state)
     leader = state["leader"] or cluster["preferred_leader"]
     checked_leader = _checked_leader(leader, cluster, state)
     self_reports = _self_reports(observed)

@@ -19,6 +19,7 @@ ObstacleName = t.Literal[
     "training_due", "training_differs", "training_blocked", "training_failed", "training_rejected", "training_replaced",
     "training_of_other", "training_undeclared", "training_stopped_by_hand", "gpu_is_free",
     "training_hangs", "training_hung", "training_lacks_memory", "training_killed", "training_cannot_write",
+    "machine_is_free",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -157,7 +158,14 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         "Remove its entry, or start it again with `stabilize` and `-l NODE`.", DIAGNOSE, fails_run=False
     ),
     "gpu_is_free": Obstacle(
-        "Its GPU is free. To train further, raise `iterations` and run `stabilize`.", DIAGNOSE, fails_run=False
+        "Its GPU is free, and the next `stabilize` gives it self-play again. To train on, raise `iterations` first.",
+        STABILIZE,
+        fails_run=False,
+    ),
+    "machine_is_free": Obstacle(
+        "You can give the machine up. To train further instead, raise `iterations` and run `stabilize`.",
+        DIAGNOSE,
+        fails_run=False,
     ),
     "cause_unknown": Obstacle(
         "Check again first. The software of a voter could not be inspected, so the cause may be missing.",

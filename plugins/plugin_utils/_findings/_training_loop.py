@@ -11,7 +11,8 @@ from ._entry import DIAGNOSE, STABILIZE, Entry, node_command
 Cause = t.Literal[
     "TRAINING_LOOP.stopped", "TRAINING_LOOP.restarting", "TRAINING_LOOP.stalled", "TRAINING_LOOP.ended",
     "TRAINING_LOOP.finished", "TRAINING_LOOP.switched_off", "MODEL_UNSAVED.due", "MODEL_UNSAVED.failing",
-    "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "TRAINING_LOOP.crashed", "TRAINING_LOOP.waiting", "ONLY_TRAINS",
+    "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "TRAINING_LOOP.crashed", "TRAINING_LOOP.waiting",
+    "TRAINING_LOOP.lost", "TRAINING_LOOP.idle", "ONLY_TRAINS",
 ]  # fmt: skip
 
 _STATUS = node_command("systemctl status ringrift-training", "reads")
@@ -51,6 +52,20 @@ CAUSES: dict[Cause, Entry] = {
         "change of the GPU or its driver, `stabilize` replaces the environment. Otherwise, move the training.",
         first=_STATUS,
     ),
+    "TRAINING_LOOP.lost": Entry(
+        "high",
+        "The machine of a training does not respond",
+        "Look at it at your provider. If it is gone for good, add another machine to the hosts file, and name that as "
+        "`node` in the entry <name>. This then continues the training from its saved set.",
+        waits=True,
+    ),
+    "TRAINING_LOOP.idle": Entry(
+        "high",
+        "A machine that only trains has no training",
+        "Give the machine up and remove it from the hosts file, or declare another training for it.",
+        first=DIAGNOSE,
+        ends_machine=True,
+    ),
     "TRAINING_LOOP.ended": Entry(
         "high",
         "A training has ended before its last iteration",
@@ -77,8 +92,9 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "ONLY_TRAINS": Entry(
         "info",
-        "The machine only runs a declared training",
-        "No action is needed. It has no orchestrator, because that would get no work without Tailscale's interface.",
+        "The machine is only for declared trainings",
+        "No action is needed. It has no orchestrator, because that would get no work without a cluster, or without "
+        "Tailscale's interface.",
         first=DIAGNOSE,
     ),
     # Every iteration of a healthy loop leads to this, so it only counts as a repair once the copy is overdue.

@@ -78,8 +78,13 @@ def command(controller: Controller, notify_option: bool, minutes: int = 30) -> s
     variables["LC_ALL"] = "en_US.UTF-8" if controller.is_mac else "C.UTF-8"
     variables[COPY_VARIABLE] = str(round(60 * minutes * COPY_SHARE))
     variables.update(_ansible_warnings.variables({}))
-    words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items()), controller.ansible_playbook]
-    words += ["ringrift.p2p.diagnose", *shlex.split(controller.options), *["-e", "p2p_notify=true"] * notify_option]
+    words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items())]
+    if controller.is_mac:
+        # An idle Mac would go to sleep in the middle of a copy.
+        words += ["caffeinate", "-i"]
+    words += [controller.ansible_playbook, "ringrift.p2p.diagnose", *shlex.split(controller.options)]
+    if notify_option:
+        words += ["-e", "p2p_notify=true"]
     return (
         f"cd {shlex.quote(controller.folder)} && {shlex.join(words)} >>{shlex.quote(f'{controller.home}/{LOG}')} 2>&1"
     )

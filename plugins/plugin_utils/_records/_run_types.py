@@ -419,6 +419,8 @@ class ModelFetch(t.TypedDict):
 class OptionalPart(t.TypedDict, total=False):
     model_fetch: ModelFetch | None
     trainings: TrainingPlan
+    # The nodes whose orchestrators start no self-play, because a training has the GPU.
+    reserved_nodes: list[str]
     macs: dict[str, MacPlan]
     # The `orchestrator_autostart` and the `orchestrator_requirements_files` for a Mac.
     autostart: bool | None

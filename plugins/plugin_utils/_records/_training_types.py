@@ -103,6 +103,10 @@ class TrainingWork(t.TypedDict):
 class TrainingPlan(TrainingWork):
     """The work, and where the trainings are not as requested."""
 
+    # The run schedules the check, which saves the trainings.
+    schedules: bool
+    # What the run is asked to do with each training, for the sentence about its result.
+    tasks: dict[str, t.Literal["start", "change", "move", "stop"]]
     # The operator's variables for each start. They can be secrets, so no step returns them.
     variables: dict[str, dict[str, str]]
     # The plan in words, and its parts that need the agreement of a saved plan.

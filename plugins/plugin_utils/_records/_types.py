@@ -74,6 +74,7 @@ class ClusterSnapshot(t.TypedDict):
     connected: int
     unknown: t.NotRequired[t.Annotated[list[str], "the expected nodes whose status is unknown"]]
     evaluated: t.NotRequired[t.Annotated[bool, "false: an error prevented the evaluation"]]
+    has_cluster: t.NotRequired[t.Annotated[bool, "false: the machines only train, so quorum and leader count as met"]]
     has_queue: t.NotRequired[t.Annotated[bool, "the leader's work queue could be read"]]
     leader: str | None
     leader_agreed: bool
@@ -172,6 +173,8 @@ class ReportedRun(RunInfo, _RequestBefore2):
     waited: t.NotRequired[t.Annotated[dict[str, WaitedNode], "after such a wait, the nodes that it was for"]]
     wait_stopped: t.NotRequired[t.Annotated[bool, "that wait has ended early; `stopped` says why"]]
     notes: t.NotRequired[t.Annotated[list[str], "what else the operator should know about the result"]]
+    subject: t.NotRequired[t.Annotated[str, "what the result calls a repair that has worked on trainings"]]
+    has_schedule: t.NotRequired[t.Annotated[bool, "a scheduled check will save the loops that are not saved"]]
     setup_step: t.NotRequired[t.Annotated[SetupStep, "after `setup`, the next step of the set-up"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]
     required_step: t.NotRequired[t.Annotated[RequiredStep | list[str] | None, "a list before 3.0.0"]]

@@ -246,6 +246,9 @@ def _fallback_result(result: RestartResult) -> str:
 
 def counts(snapshot: ClusterSnapshot, connected_before: int | None = None) -> str:
     """Return the state of a cluster in one line."""
+    if not _snapshot.has_cluster(snapshot):
+        checked = sum("vitals" in node for node in snapshot["nodes"].values())
+        return f"{checked} of {_text.pluralize(len(snapshot['nodes']), 'machine')} checked"
     if _snapshot.checked_none(snapshot):
         return f"unknown: none of the {snapshot['expected']} nodes could be checked"
     quorum, status, unknown = snapshot["quorum"], _snapshot.quorum_status(snapshot), len(snapshot.get("unknown", ()))

@@ -96,9 +96,10 @@ def _nothing_reached(snapshot: ClusterSnapshot) -> str:
     causes = [finding.get("cause") for finding in findings]
     meanings = {cause["meaning"] if cause else None for cause in causes}
     meaning = meanings.pop() if len(meanings) == 1 else None
-    tried = sum(1 for finding in findings if finding["node"]) or snapshot["expected"]
+    tried = sum(1 for finding in findings if finding["node"]) or snapshot["expected"] or len(snapshot["nodes"])
     nodes = "the node" if tried == 1 else f"any of the {tried} nodes"
-    return f"Cannot reach {nodes}{f': {meaning}' if meaning else ''}. The state of the cluster is unknown."
+    subject = "cluster" if _snapshot.has_cluster(snapshot) else "training"
+    return f"Cannot reach {nodes}{f': {meaning}' if meaning else ''}. The state of the {subject} is unknown."
 
 
 def _quorum_facts(snapshot: ClusterSnapshot) -> t.Iterator[Fact]:
@@ -155,6 +156,8 @@ def sentence_of(group: _report.FindingGroup) -> str:
 
 def _without_severe_facts(report: Report) -> str:
     after, verdict = report["after"], _verdict.of_report(report)
+    if verdict == "degraded" and not _snapshot.has_cluster(after):
+        return "A machine needs attention."
     if verdict == "degraded":
         if not _verdict.has_faults(report):
             return _text.one_line(f"The cluster works, but is at risk. {_verdict.standing_risks(after)[0]['summary']}.")
@@ -169,8 +172,10 @@ def _without_severe_facts(report: Report) -> str:
         "muted finding": sum("muted" in finding and finding["severity"] in SEVERE for finding in after["findings"]),
     }
     remaining = " and ".join(_text.pluralize(count, noun) for noun, count in counts.items() if count)
-    if verdict == "healthy":
+    if verdict == "healthy" and _snapshot.has_cluster(after):
         return f"The cluster is healthy, with {remaining}." if remaining else "The cluster is healthy."
+    if verdict == "healthy":
+        return f"No problem was found, except {remaining}." if remaining else "No problem was found."
     unchecked = _verdict.coverage_of(report)["unchecked"]
     checked = [name for name in report["observed"] if name not in unchecked]
     where = f"on {', '.join(checked)}" if 0 < len(checked) <= 2 else "in what was checked"

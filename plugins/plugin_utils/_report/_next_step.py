@@ -208,6 +208,7 @@ _UNFINISHED = (
 _FIRST = (
     *_BLOCKED,
     *_LEADERSHIP,
+    _about(lambda end: next(iter(end.findings.of_causes("TRAINING_LOOP.lost")), None)),
     *_WAITING,
     *_UNFINISHED,
     Step(lambda end: end.earlier_tasks, lambda end: end.finish(end.earlier_tasks[0])),
@@ -240,7 +241,7 @@ _AFTER_SUCCESS = (
         ),
     ),
     _about(lambda end: end.severe_finding),
-    _about(lambda end: next(iter(end.findings.of_causes("MODEL_UNSAVED.due")), None)),
+    _about(lambda end: end.unsaved_loops),
     Step(lambda end: end.run.get("setup_step") == "saving", lambda _: SETUP_STEPS["saving"]),
     Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),

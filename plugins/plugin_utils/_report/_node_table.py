@@ -115,4 +115,8 @@ def _gpu_state(node: NodeSummary) -> str:
         return "-"
     if gpus["ready"] + gpus.get("unknown", 0) < gpus["total"]:
         return "FAULT"
-    return "?" if gpus.get("unknown") else "IDLE" if gpus["without_job"] else "busy"
+    if gpus.get("unknown"):
+        return "?"
+    if 0 < gpus["without_job"] < gpus["ready"] and "loops" in node.get("vitals", {}):
+        return f"{gpus['ready'] - gpus['without_job']} of {gpus['ready']}"
+    return "IDLE" if gpus["without_job"] else "busy"

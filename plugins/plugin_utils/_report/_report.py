@@ -64,6 +64,7 @@ def snapshot_of(diagnosis: DiagnosisSummary) -> ClusterSnapshot:
         "unknown": [name for name in state["missing"] if nodes[name]["status"] == "unknown"],
         "evaluated": diagnosis.get("evaluated", True),
         "has_queue": diagnosis.get("has_queue", False),
+        "has_cluster": diagnosis.get("has_cluster", True),
         "leader": state["leader"],
         "leader_agreed": state["leader_agreed"],
         "quorum": {

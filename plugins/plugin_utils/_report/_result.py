@@ -59,7 +59,7 @@ def sentence(report: Report) -> str:
         return "The run could not complete." if outcome == "failed" else "This was a preview, so nothing was changed."
     request, progress = _request.of(run), run.get("progress")
     goal = progress["goals"][0] if progress and progress["goals"] else None
-    subject = "The set-up" if request.traits.sets_up else _NOUNS[goal] if goal else "The repair"
+    subject = "The set-up" if request.traits.sets_up else _NOUNS[goal] if goal else run.get("subject", "The repair")
     subject = "The change of leader" if request.leader else subject
     if outcome == "done" and not report["changes"] and goal in (None, "rollback"):
         return "There was nothing to roll back." if _request.of(run).rolls_back else "The run had nothing to do."

@@ -160,6 +160,12 @@ class RunEnd:
         return older and (findings.second_mac or older)
 
     @property
+    def unsaved_loops(self) -> FindingGroup | None:
+        """The finding about the loops whose copies are due, unless a scheduled check will make them."""
+        groups = [] if self.run.get("has_schedule") else self.findings.of_causes("MODEL_UNSAVED.due")
+        return next(iter(groups), None)
+
+    @property
     def outdated_leader(self) -> list[FindingGroup]:
         """The findings about a leader that has stayed behind when this run changed the nodes' code."""
         has_moved_nodes = (self.request.rolls_back or "update" in self.goals) and not self.only_looks

@@ -12,6 +12,11 @@ Connection = t.Literal["connected", "disconnected", "unknown", "only trains"]
 _CONNECTIONS: dict[HealthStatus, Connection] = {"ok": "connected", "failed": "disconnected", "unknown": "unknown"}
 
 
+def has_cluster(snapshot: ClusterSnapshot) -> bool:
+    """Return False if the machines only train, so that no leader, voter or connection applies."""
+    return snapshot.get("has_cluster", True)
+
+
 def quorum_status(snapshot: ClusterSnapshot) -> HealthStatus:
     """Return the status of quorum. Reports of earlier releases have none."""
     return snapshot["quorum"].get("status") or ("ok" if snapshot["quorum"]["ok"] else "failed")

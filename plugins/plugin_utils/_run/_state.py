@@ -125,6 +125,7 @@ class RunState:
         leader_edit: HostsFileResult = variables.get("__p2p_leader_edited") or {}
         self.leader_edit = HostsFileResult() if leader_edit.get("skipped") else leader_edit
         self.controller_setup: SetupResult = variables.get("__p2p_controller_setup") or {}
+        self.saving_schedule: SetupResult = variables.get("__p2p_saving_scheduled") or {}
         # The models that the run copies to the leader. It is empty if there are none.
         self.model_fetch = t.cast(ModelFetch, (variables.get("__p2p_model_turn") or {}).get("fetch") or {})
         self.network_sources: list[str] = (variables.get("__p2p_model_turn") or {}).get("networks") or []
@@ -191,6 +192,11 @@ class RunState:
     def plan(self) -> RunPlan:
         """The run plan. Raises AnsibleActionFail if the cluster has not been evaluated."""
         return t.cast(RunPlan, self._required("p2p_judged"))
+
+    @property
+    def last_plan(self) -> RunPlan:
+        """The newest evaluation. A preview skips the final check."""
+        return self.final_plan if self.final_plan and "before" in self.final_plan else self.plan
 
     @property
     def only_restarts_macs(self) -> bool:
@@ -284,6 +290,7 @@ class RunState:
             "hosts_edited": self.hosts_edit,
             "leader_edited": self.leader_edit,
             "settings_created": self.controller_setup,
+            "scheduled": self.saving_schedule,
             "models_copied": self.model_upload,
         }
         steps = _changes.steps_of_tasks(_changes.CONTROLLER, on_controller)

@@ -5,6 +5,11 @@
 - name: Copy the models
   ansible.builtin.import_tasks: models.yml
 
+- name: Correct the report for the sets that are saved now
+  ringrift.p2p.run_step:
+    step: report_copies
+  run_once: true
+
 - name: Fail if the check has found what p2p_fail_on names
   ansible.builtin.assert:
     that: p2p_report_written.failing_later | length == 0

@@ -38,6 +38,7 @@
     p2p_report_written: {}
     __p2p_restart: {}
     p2p_rivals_put_back: {}
+    __p2p_saving_scheduled: {}
     p2p_stopped: {}
     __p2p_training_handed_over: {}
     __p2p_training_installed: {}

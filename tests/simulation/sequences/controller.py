@@ -36,7 +36,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check im
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_action
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._tasks import traits
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedulers
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule_trial, _schedulers
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_mac
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags, _task_context
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _later_runs
@@ -416,7 +416,7 @@ class Run:
         holder = {"run_id": self.id, "user": "operator", "controller": "controller", "machine_id": "controller"}
         holder.update(boot_id="1", pid_namespace="1", pid=2, pid_start=1)
         extra_vars = [json.dumps(dict(self.command.variables))] if self.command.variables else []
-        name, folder = self.command.playbook, self.command.folder
+        name, folder, crontab = self.command.playbook, self.command.folder, self.cluster.folder / "crontab"
         playbook = f"ringrift.p2p.{name}" if folder is None else f"{folder}/{name}.yml"
         return [
             *(self.cluster.mac.replacements() if self.cluster.mac else ()),
@@ -428,7 +428,9 @@ class Run:
             (context, "CLIARGS", {"args": [playbook], "extra_vars": extra_vars}),
             (_later_runs, "repeat", self._repeat_command),
             (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),
-            (_schedulers, "read_crontab", lambda: ""),
+            (_schedulers, "read_crontab", lambda: crontab.read_text() if crontab.exists() else ""),
+            (_schedulers, "write_crontab", crontab.write_text),
+            (_schedule_trial, "run", lambda _controller, _command: "The cluster is healthy."),
             (_task_context, "load_extra_vars", lambda _loader: self.command.variables),
             *((Display, name, lambda *_, **__: None) for name in ("display", "warning", "v")),
             *((AnsibleModule, name, finish) for name in ("exit_json", "fail_json")),

@@ -9,7 +9,6 @@ import shutil
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._training import records
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _ownership
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _alerts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _model_transfer
 
 if os.geteuid() != 0:
@@ -42,20 +41,19 @@ def test_a_training_starts_survives_and_finishes(scene):
     for _iteration in range(2):
         scene.iterate()
         assert not loop_findings(scene.check())
-    told_at = scene.cluster.now
     scene.iterate(3)
-    report = scene.check().report
     assert [row["iteration"] for row in scene.rows(scene.first)] == [1, 2, 3] and not scene.running()
-    state = {**_alerts.parse_state(None), "at": told_at, "summarized": told_at}
-    decision = _alerts.decide(_alerts.check_result(report, ()), state, scene.cluster.now)
-    assert "lane has finished its 3 iterations. Its GPU is free." in decision.text
+    assert "finished" not in scene.check().chat
     scene.cluster.sleep(900)
-    assert (
-        _alerts.decide(_alerts.check_result(scene.check().report, ()), decision.if_delivered, scene.cluster.now).text
-        is None
-    )
+    network = scene.archive / f"{scene.first}/lane-1/continue/models/best.pth"
+    message = scene.check().chat
+    assert "lane has finished its 3 iterations" in message
+    assert str(network) in message
+    assert "the next `stabilize` gives it self-play again" in message
+    scene.cluster.sleep(900)
+    assert "finished" not in scene.check().chat
+    assert scene.play(status="done").report["changes"].keys() == {scene.first}
     assert not scene.play(status="done").report["changes"]
-
     scene.declare(iterations=4)
     scene.play(status="done")
     scene.iterate(2)

@@ -232,7 +232,7 @@ def test_another_source_under_a_used_name_is_refused_and_stops_nothing(started, 
     runner, other = runners(started), {"network": None, "series": "old/own-1"}
     started.declare(started.second, **(other if source == "series" else {"network": started.other_network()}))
     run = started.play(AT_ONCE, "unfinished")
-    assert "lane does not take its entry" in run.text
+    assert "lane: does not take its entry" in run.text
     assert "give the entry a new name" in run.text
     assert runners(started) == runner
     assert not run.report["changes"]

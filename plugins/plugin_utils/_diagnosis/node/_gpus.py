@@ -65,13 +65,23 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
     assessment = _assess("", observation, host)
     if not assessment.total:
         return None
-    idle = sum(map(is_unused, assessment.ready)) if has_no_lasting_job(observation) else 0
+    idle = _idle_count(observation, assessment.ready)
     counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle}
     if assessment.unknown:
         counts["unknown"] = assessment.unknown
     if idle and observation["is_cordoned"]:
         counts["cordoned"] = True
     return counts
+
+
+def _idle_count(observation: Observation, ready: t.Sequence[Gpu]) -> int:
+    """Return how many GPUs have nothing to do. A loop uses one, and often leaves that without load for a moment."""
+    if has_no_lasting_job(observation):
+        return sum(map(is_unused, ready))
+    roles = {service["role"] for service in observation["services"] if service["pid"]}
+    has_only_loops = roles == {"loop"} and set(observation["jobs"].values()) == {0}
+    # A loop that has just started holds no memory yet.
+    return min(sum(map(_holds_nothing, ready)), max(0, len(ready) - 1)) if has_only_loops else 0
 
 
 def are_unused(observation: Observation, host: Host) -> bool:

@@ -49,7 +49,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             finding = _findings.make(cause, node.name, [f"{name} {text}", *service["last_lines"]], first=first)
             yield _findings.with_obstacle(finding, obstacle) if obstacle else finding
         if service["work"]:
-            yield from _unsaved(node.name, service["work"], loop, now)
+            yield from _unsaved(node.name, service["work"], loop, now, _services.has_finished(service))
             yield from _full_volume(node, service["work"]) if service["pid"] or service["is_enabled"] else ()
     for loop in (loop for loop in loops if loop["gone_at"]):
         evidence = [f"{loop['path']} is gone, after iteration {loop['finished']}"]
@@ -74,14 +74,16 @@ def with_warning(finding: Finding, view: ClusterView) -> Finding:
     return {**finding, "remedy": f"{warning} {finding['remedy']}"}
 
 
-def _unsaved(name: str, work: WorkFolder, loop: Loop, now: float) -> t.Iterator[Finding]:
+def _unsaved(name: str, work: WorkFolder, loop: Loop, now: float, has_finished: bool) -> t.Iterator[Finding]:
+    """Report what the controller lacks. The operator gives up the machine of a finished loop, so that can't wait."""
     if work["lacks"]:
         evidence = [f"the loop can't continue from {work['path']}, which lacks {_text.join_names(work['lacks'], 5)}"]
-        yield _findings.with_obstacle(_findings.make("MODEL_UNSAVED.lost", name, evidence), "set_is_incomplete")
+        finding = _findings.with_obstacle(_findings.make("MODEL_UNSAVED.lost", name, evidence), "set_is_incomplete")
+        yield {**finding, "severity": "high"} if has_finished and work["placement"] else finding
     elif loop["unsaved_since"]:
         age = now - loop["unsaved_since"]
         errors = [f"the last copy failed: {work['copy_error']}"] if work["copy_error"] else []
-        if age < COPY_SECONDS:
+        if age < COPY_SECONDS and not (has_finished and errors):
             yield _findings.make("MODEL_UNSAVED.due", name, [work["path"], *errors])
         else:
             overdue = f"the controller has lacked the latest of {work['path']} for {_text.format_duration(age)}"
@@ -103,9 +105,7 @@ def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterato
     now, work = node.observation["time"], service["work"]
     is_running = _services.is_running(service)
     is_in_use = is_running or is_recent(loop["ran_at"], now) or is_recent(work["game_at"] if work else None, now)
-    state = _runner.problem(service, service["declared"]) if service["declared"] else None
-    if state is None:
-        state = _standstill(service, loop, now) if is_running else _end(service, loop, now)
+    state = _state(node, service, loop)
     discard = _discard(loop) if is_in_use or state else None
     if state and discard and state.cause != "TRAINING_LOOP.switched_off":
         yield state._replace(text=f"{state.text}. It {discard.text}")
@@ -118,6 +118,16 @@ def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterato
     if is_in_use and is_recent(loop["reset_at"], now):
         text = f"has started again, and has gone back from iteration {loop['reset_from']} to {loop['finished']}"
         yield Problem("TRAINING_LOOP.ended", text)
+
+
+def _state(node: NodeView, service: TrainingService, loop: Loop) -> Problem | None:
+    """Return why a loop stands still or has ended."""
+    now, declared = node.observation["time"], service["declared"]
+    if declared and (problem := _runner.problem(service, declared, node.name in node.view.context.only_trains)):
+        return problem
+    if _services.is_running(service):
+        return _standstill(service, loop, now)
+    return None if declared else _end(service, loop, now)
 
 
 def _discard(loop: Loop) -> Problem | None:

@@ -6,6 +6,7 @@
 import typing as t
 
 from ....module_utils._observation.schema import DeclaredTraining, TrainingService
+from ....module_utils._ringrift import layout
 from ....module_utils._training import records, runner
 from ....module_utils._training.records import FailureKind
 from ..._facts import _phases, _services
@@ -29,16 +30,15 @@ class Problem(t.NamedTuple):
     obstacle: ObstacleName | None = None
 
 
-def problem(service: TrainingService, declared: DeclaredTraining) -> Problem | None:
-    """Return what the runner reports, or None if it works on an iteration that nothing speaks against."""
+def problem(service: TrainingService, declared: DeclaredTraining, only_trains: bool) -> Problem | None:
+    """Return what the runner reports, if anything. `only_trains` means that its machine has no orchestrator."""
     state, phase = declared["state"], _phases.of(service)
     if declared["write_error"]:
         text = f"can't write its state or its log: {declared['write_error']}"
         return Problem("TRAINING_LOOP.stalled", text, "training_cannot_write")
     match phase:
         case "finished":
-            text = f"has finished its {declared['entry']['iterations']} iterations"
-            return Problem("TRAINING_LOOP.finished", text, "gpu_is_free")
+            return _finished(service, declared, only_trains)
         case "stopped":
             return _stopped(declared)
         case "failed":
@@ -52,6 +52,16 @@ def problem(service: TrainingService, declared: DeclaredTraining) -> Problem | N
         text = f"is {phase} again after a failed iteration ({count}): {state['failure']}"
         return Problem("TRAINING_LOOP.crashed", text, _OF_MACHINE.get(state["failure_kind"]))
     return None
+
+
+def _finished(service: TrainingService, declared: DeclaredTraining, only_trains: bool) -> Problem | None:
+    """Announce the end once the last set is saved. The operator may then destroy the only other copy."""
+    work = service["work"]
+    if work is None or not work["is_saved"]:
+        return None
+    text = f"has finished its {declared['entry']['iterations']} iterations"
+    text += f". Its network is saved as {work['saved_set']}/{layout.BEST_NETWORK}"
+    return Problem("TRAINING_LOOP.finished", text, "machine_is_free" if only_trains else "gpu_is_free")
 
 
 def _stopped(declared: DeclaredTraining) -> Problem:

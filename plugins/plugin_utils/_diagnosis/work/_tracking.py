@@ -13,6 +13,7 @@ from .._view import ClusterView
 from ..node import _crashes, _gpus
 from . import (
     _abandoned,
+    _idle_trainers,
     _jobs,
     _leaders_list,
     _loop_history,
@@ -50,7 +51,7 @@ def with_activity(view: ClusterView) -> ClusterView:
         "disabled_work": {name: disabled_work(host) for name, host in view.cluster["hosts"].items()},
         "abandonments": _abandoned.updated(view, work),
         "unserved": _requests.periods(view, work),
-        "idle": _jobs.idle_periods(view, work),
+        "idle": _idle_trainers.with_periods(view, work, _jobs.idle_periods(view, work)),
         "worked_at": _jobs.last_work(view, work),
         "unused": _jobs.unused_periods(view, work),
         "retried": _results.retried_items(view, work),

@@ -63,10 +63,9 @@ class Message(t.NamedTuple):
         for finding in self.report["after"]["findings"] if self.report else ():
             record = self.report["history"]["findings"].get(_history.key(finding)) if self.report else None
             is_new = record and (epoch_seconds(record.get("since", "")) or 0.0) > told_at
-            if finding.get("obstacle") == "gpu_is_free" and is_new:
-                lines.append(
-                    _markup.prose(f"🟢 {finding['node']}: {finding['evidence'][0]}. Its GPU is free.", LINE_LENGTH)
-                )
+            if finding.get("obstacle") in ("gpu_is_free", "machine_is_free") and is_new:
+                text = f"🟢 {finding['node']}: {finding['evidence'][0]}\n{finding['remedy']}"
+                lines.append("\n".join(_markup.prose(line, 2 * LINE_LENGTH) for line in text.split("\n")))
         return lines
 
     def with_daily(self, news: str, open_alerts: t.Sequence[str], new: t.Sequence[str], notes: t.Sequence[str]) -> str:

@@ -58,7 +58,8 @@ def findings_by_key(snapshot: ClusterSnapshot) -> dict[str, list[ReportedFinding
     findings = [item for item in findings if not item.get("muted")]
     if _snapshot.checked_none(snapshot):
         # It is far more likely that this machine has a problem than that all nodes have.
-        return {NO_NODE_REACHED: [item for item in snapshot["findings"] if item["severity"] == "critical"]}
+        lost = {_history.key(item): [item] for item in findings if item["cause_name"] == "TRAINING_LOOP.lost"}
+        return {NO_NODE_REACHED: [item for item in snapshot["findings"] if item["severity"] == "critical"], **lost}
     by_key: dict[str, list[ReportedFinding]] = {}
     for finding in findings:
         is_lost = finding["code"] == "QUORUM_AT_RISK" and _snapshot.quorum_status(snapshot) == "failed"
@@ -168,7 +169,7 @@ def _wastes_work(finding: ReportedFinding, node: NodeSummary) -> bool:
     is_training = "vitals" in node and "training" in node["vitals"]["jobs"]
     # These stay until a training has finished, which takes hours.
     may_be_over = is_training and OUTCOME_OF.get(finding["cause_name"]) in ("work", "training")
-    is_stuck = finding["cause_name"] in ("TRAINING_LOOP.stalled", "TRAINING_LOOP.restarting")
+    is_stuck = finding["cause_name"] in ("TRAINING_LOOP.stalled", "TRAINING_LOOP.restarting", "TRAINING_LOOP.waiting")
     return is_stuck or (finding["code"] == "NO_WORK" and not may_be_over)
 
 

@@ -6,17 +6,18 @@
 import typing as t
 
 from ....module_utils._cluster.view import View
+from ....module_utils._observation.schema import Observation
 from ..._base import _providers
 from ..._base._task_results import ObserveResult
 from ..._diagnosis import _activity, _cluster_state, _mac_commands
 from ..._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
 from ..._diagnosis.node import _gpus, _vitals
-from ..._facts import _facts, _failure_detector, _services, _status
+from ..._facts import _facts, _failure_detector, _status, _trainers
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import RunSetup
 from ..._records._types import ClusterSnapshot
-from ..._report import _headline, _history, _report, _screen, _verdict
+from ..._report import _headline, _history, _report, _screen, _snapshot, _verdict
 from ..._report.record import _last_day
 from ..request import _inputs
 from . import _probe_plan
@@ -34,6 +35,8 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
     views = {name: view and _with_recent_heartbeats(view, unresponsive) for name, view in views.items()}
     views, state = _cluster_state.views_and_state(_without_leader_gaps(views), None, members, setup["voters"], stopped)
     statuses = _status.node_statuses(state, observations, views)
+    has_cluster = _trainers.has_cluster(cluster, observations, setup["settings"])
+    state = state if has_cluster else _cluster_state.without_cluster(state)
     nodes: dict[str, NodeDiagnosis] = {}
     for name in members:
         observation, reported = observations.get(name), state["nodes"][name]
@@ -41,7 +44,7 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
         node.update({"voter": name in setup["voters"], "acts_as_leader": reported["role"] == "leader"})
         if name in setup["in_maintenance"] or (observation and observation["maintenance"]):
             node["findings"].append("MAINTENANCE")
-        elif observation and _services.declared(observation) and not _facts.has_started(observation):
+        elif observation and _only_trains(name, observation, setup):
             node["findings"].append("ONLY_TRAINS")
         if observation:
             node["vitals"] = _vitals.of(observation)
@@ -60,9 +63,15 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
         "work": no_work(),
         "problems": [],
         "healthy": False,
+        "has_cluster": has_cluster,
         "nodes": nodes,
     }
     return _report.snapshot_of(diagnosis)
+
+
+def _only_trains(name: str, observation: Observation, setup: RunSetup) -> bool:
+    is_trainer = _trainers.has_or_had_training(name, observation, setup["settings"])
+    return is_trainer and not _facts.has_started(observation) and name not in setup["voters"]
 
 
 def _without_leader_gaps(views: t.Mapping[str, View | None]) -> dict[str, View | None]:
@@ -98,7 +107,11 @@ def lines(
     state = snapshot(cluster, setup, observed)
     problems, leader = _headline.cluster_lines(state), state["leader"]
     problems += [_mac_commands.describe_waiting(name, leader) for name in waiting if leader and leader != name]
-    verdict = [*problems, f"`{_catalogue.DIAGNOSE}` finds the causes."] if problems else [ALL_CONNECTED]
+    verdict = [ALL_CONNECTED] if _snapshot.has_cluster(state) else []
+    if not _snapshot.has_cluster(state):
+        problems += [f"{name} does not respond." for name, check in observed.items() if check.get("unreachable")]
+    if problems:
+        verdict = [*problems, f"`{_catalogue.DIAGNOSE}` finds the causes."]
     if tailscale:
         verdict.insert(0, f"SSH has failed, and {tailscale[0]}. {tailscale[1]}")
     history = _history.parse(earlier)

@@ -46,6 +46,7 @@ def diagnose(
         not_installed={name: decision.finding for name, decision in desired.not_installed.items()},
         only_trains=[name for name, decision in desired.not_installed.items() if decision.only_trains],
         trainings=trainings,
+        has_cluster=survey.has_cluster,
         awaits_peers=desired.awaits_peers,
         older_hosts_file=survey.older_file,
         saved_digest=survey.inputs.saved[0] if survey.inputs.saved else "",

@@ -47,8 +47,8 @@ class DesiredCluster(t.NamedTuple):
     token_file: str | None
 
 
-def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredCluster:
-    """Return the desired state. Raises RunError if the settings are invalid."""
+def desired_cluster(survey: Survey, settings_of: SettingsReader, reserved: t.Container[str]) -> DesiredCluster:
+    """Return the desired state. Trainings have the GPUs of the `reserved` nodes. Raises RunError for bad settings."""
     inputs, source = survey.inputs, survey.cluster["source"]
     plan = _cluster_plan(survey)
     successor = _successor(survey, plan)
@@ -74,6 +74,8 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader) -> DesiredClust
         functools.partial(_installation.decide, survey),
         functools.partial(_code_change, survey),
         inputs.controller.tokens.get(token_file or "", ""),
+        reserved,
+        survey.has_cluster,
     )
     errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey)]
     if errors:

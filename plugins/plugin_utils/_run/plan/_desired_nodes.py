@@ -7,6 +7,7 @@ import functools
 import typing as t
 
 from ....module_utils._observation.schema import Observation
+from ....module_utils._ringrift.launch import TRAINING_ONLY_OPTION
 from ..._base import _text
 from ..._base._node_plan import NodePlan
 from ..._desired import (
@@ -56,10 +57,13 @@ def desired_nodes(
     decide_installation: t.Callable[[str, NodeSettings], _installation.Decision],
     decide_code: t.Callable[[str, NodeSettings], CodeUpdate | None] = lambda _name, _settings: None,
     token: str = "",
+    reserved: t.Container[str] = (),
+    has_cluster: bool = True,
 ) -> DesiredNodes:
     """Return the desired state of each observed node.
 
-    `decide_code` returns how its checkout changes. `token` is the cluster's token from the controller's file.
+    `decide_code` returns how its checkout changes. `token` is the cluster's token from the controller's file. The GPUs
+    of the `reserved` nodes belong to trainings. Without `has_cluster`, no node gets an orchestrator.
     """
     desired = DesiredNodes({}, {}, {}, [], {})
     nodes_by_error: dict[str, list[str]] = {}
@@ -84,7 +88,7 @@ def desired_nodes(
             settings = _node_settings.node_settings(variables, host, observation)
             if settings["cluster_token"]:
                 desired.tokens[name] = str(settings["cluster_token"]).strip()
-            if not _facts.has_orchestrator(observation):
+            if not (has_cluster and _facts.has_orchestrator(observation)):
                 decision = desired.not_installed[name] = decide_installation(name, settings)
                 if decision.refusals:
                     desired.refused[name] = list(decision.refusals)
@@ -92,9 +96,11 @@ def desired_nodes(
             settings["cluster_token"] = settings["cluster_token"] or _cluster_token.for_node(observation, token)
             if node_plan["steps_down"]:
                 settings["reset_leader"] = True
-            settings["unmet"] = _requested_options.unmet_options(
-                _node_settings.changed_options(variables), settings, observation
-            )
+            requested = _node_settings.changed_options(variables)
+            if name in reserved and TRAINING_ONLY_OPTION not in settings["extra_args"]:
+                settings["extra_args"] = [*settings["extra_args"], TRAINING_ONLY_OPTION]
+                requested.add("extra_args")
+            settings["unmet"] = _requested_options.unmet_options(requested, settings, observation)
             settings["update_to"] = decide_code(name, settings)
             if settings["firewall"]:
                 settings["allowed"] = allowed(*settings["firewall_sources"])

@@ -28,6 +28,7 @@ from ._desired_cluster import DesiredCluster, desired_cluster
 from ._desired_nodes import SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
 from .trainings import _plan as _trainings
+from .trainings import _reserved
 
 _UPDATE_KEYS = ("commits", "branch", "update", "builds")
 
@@ -77,7 +78,7 @@ def evaluate(
 
 def _selected_nodes(unfiltered: Survey, settings: Settings, settings_of: SettingsReader) -> list[str]:
     """Return the nodes for a run that makes only some repairs, from what a run with all repairs would find."""
-    desired = desired_cluster(unfiltered, settings_of)
+    desired = desired_cluster(unfiltered, settings_of, _reserved.expected(unfiltered))
     diagnosis = summarize(_comparison.diagnose(unfiltered, desired, ()))
     if unfiltered.traits.only_protects:
         return _protect.healthy_nodes(unfiltered.scope, diagnosis)
@@ -87,7 +88,7 @@ def _selected_nodes(unfiltered: Survey, settings: Settings, settings_of: Setting
 
 def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader) -> list[str]:
     """Return the nodes that have to change, so that only the requested node leads."""
-    desired = desired_cluster(unfiltered, settings_of)
+    desired = desired_cluster(unfiltered, settings_of, _reserved.expected(unfiltered))
     needed = _leader_forecast.needed_restarts(_comparison.diagnose(unfiltered, desired, ()), desired.plan["leader"])
     return [
         name
@@ -98,14 +99,19 @@ def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader) -> list[s
 
 def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     """Run the steps of an evaluation in order. Raises RunError."""
-    desired = desired_cluster(facts, settings_of)
-    refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
+    desired = desired_cluster(facts, settings_of, _reserved.expected(facts))
     trainings, training_findings = _trainings.plan(facts, desired)
+    # Only a start that is not refused justifies a restart of its node's orchestrator.
+    reserved = _reserved.after_plan(facts, trainings)
+    if reserved != _reserved.expected(facts):
+        desired = desired_cluster(facts, settings_of, reserved)
+    refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
     diagnosis = _comparison.diagnose(facts, desired, refusals, training_findings)
     chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)
     run_plan = _run_plan.build(facts, desired, chosen)
     if trainings:
-        run_plan["trainings"] = trainings
+        trainings["lines"] += _reserved.lines(facts, reserved, run_plan)
+        run_plan["trainings"], run_plan["reserved_nodes"] = trainings, sorted(reserved)
 
     unsafe = [] if facts.refusals else _work_limits.leader_refusals(chosen.effects, facts, chosen.nodes, chosen.skipped)
     advised = (refusal for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)

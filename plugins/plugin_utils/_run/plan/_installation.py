@@ -18,7 +18,7 @@ from ..._base import _changes
 from ..._desired._types import NodeSettings, PlannedInstallation
 from ..._diagnosis import _activity
 from ..._diagnosis.node import _tailscale
-from ..._facts import _facts, _features, _services
+from ..._facts import _facts, _features, _trainers
 from ..._findings import _catalogue, _findings
 from ..._findings._findings import Finding
 from ..request._controller import Code
@@ -101,6 +101,8 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         return Decision(
             _findings.make(cause, name, [result["msg"] if "cause" in result else _changes.failure_reason(result)])
         )
+    if not survey.has_cluster:
+        return Decision(_findings.make("ONLY_TRAINS", name, ["the hosts file has no leader"]), only_trains=settings)
     if machine and (reason := _why_it_only_trains(name, survey)):
         return Decision(_findings.make("ONLY_TRAINS", name, [reason]), only_trains=settings)
     evidence = [f"no orchestrator was found at {settings['path']}"]
@@ -128,12 +130,8 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
 def _why_it_only_trains(name: str, survey: Survey) -> str | None:
     """Return why an orchestrator would get no work on an empty machine, if a training is to use it instead."""
     observation, host = survey.observations[name], survey.cluster["hosts"][name]
-    nodes = [entry["node"] for entry in (survey.settings["p2p_trainings"] or {}).values()]
-    if (
-        name in survey.voters
-        or observation["written"]["generation"]
-        or not (name in nodes or _services.declared(observation))
-    ):
+    is_trainer = _trainers.has_or_had_training(name, observation, survey.settings)
+    if name in survey.voters or observation["written"]["generation"] or not is_trainer:
         return None
     code = cluster_code(survey)
     has_no_interface = _tailscale.is_missing(observation, host) or observation["overlay"]["userspace"]

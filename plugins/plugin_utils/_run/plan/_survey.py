@@ -20,7 +20,7 @@ from ..._diagnosis._controller_tailscale import ControllerTailscale
 from ..._diagnosis._leader_log import LocalLog
 from ..._diagnosis.cluster import _hosts_file
 from ..._diagnosis.node import _gone_machines, _skipped_nodes
-from ..._facts import _facts, _failure_detector, _features, _version_text
+from ..._facts import _facts, _failure_detector, _features, _trainers, _version_text
 from ..._facts._version_text import VersionText
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings, _spelling
@@ -96,6 +96,8 @@ class EvaluationInputs(t.NamedTuple):
     # The Mac that is the controller, if it is a stopped voter that the run starts although the leader stays the same.
     stopped_mac: str | None = None
     trainings: SavedTrainings = SavedTrainings()
+    # In a run's later checks, the nodes that its plan has reserved for trainings.
+    reserved_nodes: t.Collection[str] | None = None
     # The ID of the run, and the time of this evaluation.
     run_id: str = ""
     now: float = 0.0
@@ -167,6 +169,11 @@ class Survey(t.NamedTuple):
         """Return the only leader, if it has reported a version text that workers need."""
         name = next(iter(self.leaders)) if len(self.leaders) == 1 else None
         return name if self.leaders_version and _version_text.reported(name, self.observations) else None
+
+    @property
+    def has_cluster(self) -> bool:
+        """Return False if the machines only train, so that they need no leader, voters, token or Tailscale."""
+        return _trainers.has_cluster(self.cluster, {**self.inputs.others, **self.observations}, self.settings)
 
     @property
     def is_new_cluster(self) -> bool:

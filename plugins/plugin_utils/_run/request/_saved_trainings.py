@@ -15,6 +15,7 @@ from ..._base._declarations import Declaration
 from ..._base._ownership import Ownership
 from ..._base._series import Series
 from ..._base._settings import Settings
+from ..._monitoring import _schedule_choice
 from ..._records._training_types import StartingPoint, new_point
 
 
@@ -34,6 +35,8 @@ class SavedTrainings(t.NamedTuple):
     controller: str = ""
     owners: t.Mapping[str, Ownership] = {}
     sources: t.Mapping[str, Sources] = {}
+    # No check saves the trainings, and the operator has not declined that.
+    lacks_schedule: bool = False
 
 
 def read(settings: Settings) -> SavedTrainings:
@@ -43,7 +46,9 @@ def read(settings: Settings) -> SavedTrainings:
     for name, declaration in declared.items():
         own = _of_series("saved", found[name][1]) if name in found else None
         sources[name] = Sources(own, _named(declaration, directory), _longest(name, directory))
-    return SavedTrainings(_ownership.controller(), {name: owner for name, (owner, _) in found.items()}, sources)
+    owners = {name: owner for name, (owner, _own) in found.items()}
+    lacks_schedule = bool(declared and settings.get("p2p_check_interval")) and _schedule_choice.is_open()
+    return SavedTrainings(_ownership.controller(), owners, sources, lacks_schedule)
 
 
 def _longest(name: str, directory: str) -> StartingPoint | None:

@@ -11,12 +11,18 @@ from ansible.errors import AnsibleActionFail
 
 from ....module_utils._ringrift.layout import WEBHOOK_URL_FILE
 from ..._base._module_action import ActionResult, Variables
-from ..._monitoring import _schedule, _schedule_trial, _schedulers, _webhook
+from ..._monitoring import _schedule, _schedule_choice, _schedule_trial, _schedulers, _webhook
 from ..request import _command_line, _invocation, _task_context
 
 NO_CHAT = (
     "The check saves the training loops, but nobody will be told of a problem. For alerts, save the URL of your chat's "
     f"webhook in {WEBHOOK_URL_FILE}, and run this again."
+)
+
+
+NO_CHAT_AFTER_START = (
+    f"Nobody will be told of a problem, or of the training's end. For that, save the URL of your chat's webhook in "
+    f"{WEBHOOK_URL_FILE}, and run `ansible-playbook playbooks/schedule.yml`."
 )
 
 
@@ -42,6 +48,8 @@ class ScheduleCheck(_task_context.RunAction):
                 _webhook.url_from_file()
             minutes = _schedule.interval_minutes(controller, interval)
             result = self._install(controller, _schedule.command(controller, alerting == "file", minutes), minutes)
+            if not self._task.check_mode:
+                (_schedule_choice.forget if removes else _schedule_choice.record)()
             return {**result, "lines": [*result["lines"], NO_CHAT]} if alerting == "nobody" else result
         except (OSError, ValueError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
@@ -71,6 +79,19 @@ class ScheduleCheck(_task_context.RunAction):
         if self._task.check_mode and diffs:
             notes.append("That would be the result. Check mode has not tried or changed anything.")
         return {"changed": bool(diffs), "lines": [*lines, *notes], "diff": diffs if self._task.diff else []}
+
+
+class ScheduleSaving(ScheduleCheck):
+    """Schedules the check for a run that has started a training, and reports that as one of the run's changes."""
+
+    def compute_result(self, task_vars: Variables) -> ActionResult:
+        try:
+            result = super().compute_result(task_vars)
+        except AnsibleActionFail as exc:
+            advice = "Correct that and run this again, or decline the schedule with `p2p_check_interval: 0`"
+            raise AnsibleActionFail(f"no check saves the training. {str(exc).rstrip('.')}. {advice}") from exc
+        notes = [NO_CHAT_AFTER_START] if NO_CHAT in result["lines"] else []
+        return {**result, "done": ["scheduled the check that saves the trainings"], "notes": notes}
 
 
 def _diff(name: str, before: str, after: str) -> dict[str, str]:

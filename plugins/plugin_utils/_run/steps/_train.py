@@ -36,7 +36,7 @@ class _TrainingStep(ActionBase):
         super().run(tmp, task_vars)
         variables = task_vars or {}
         state, name = RunState.load(variables), variables["inventory_hostname"]
-        own = (state.final_plan or state.plan)["trainings"]["variables"].get(name, {})
+        own = state.last_plan["trainings"]["variables"].get(name, {})
         directory, call = state.setup["settings"]["p2p_networks_directory"], module_caller(self, variables)
         node = TrainingNode(name, directory, call, lambda text: display.display(f"  [{name}] {text}"), own)
         try:

@@ -33,7 +33,7 @@ from ..plan import _rollback, _update_check, _update_runs, _waves
 from ..request import _command_line, _inputs, _invocation, _stated_request, _task_context
 from ..resume import _fulfilment, _later_runs, _long_wait
 from ..resume._task_memory import TaskMemory
-from ..work import _finalize, _model_copies, _preparation, _saved_sets, _second_pass, _setup, _soak
+from ..work import _finalize, _model_copies, _preparation, _saved_sets, _second_pass, _setup, _soak, _training_turn
 
 
 class WriteReport(_task_context.ControllerAction):
@@ -155,7 +155,12 @@ class WriteReport(_task_context.ControllerAction):
         settings, folder = state.setup["settings"], _command_line.playbook_folder()
         if setup_step := _setup.step_for_loops(state) or state.controller_setup.get("setup_step"):
             run["setup_step"] = setup_step
+        if subject := _training_turn.subject(state):
+            run["subject"] = subject
+        if any("unsaved" in node for node in state.last_plan["before"]["nodes"].values()):
+            run["has_schedule"] = _setup.has_schedule(state)
         run["notes"] = [
+            *map(_command_line.respelled, state.saving_schedule.get("notes", ())),
             *_fulfilment.notes(state),
             *map(_command_line.respelled, _fulfilment.update_notes(state)),
             *_model_copies.notes(state),

@@ -47,8 +47,7 @@ def unsaved_nodes(state: RunState, run_plan: RunPlan) -> list[str]:
 
 def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
     """Return what the newest check has found missing on the leader or the controller, and where it is."""
-    final = state.final_plan
-    run_plan = final if final and "before" in final else state.plan
+    run_plan = state.last_plan
     is_blocked = not deadline(state) if state.only_diagnoses else refusal or state.stopped or state.only_restarts_macs
     fetch, networks = run_plan.get("model_fetch"), unsaved_nodes(state, run_plan)
     if is_blocked or not (fetch or networks):

@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Create the operator's settings file, and find the next step of the set-up."""
 
-import contextlib
 import os
 import pathlib
 
 from ansible import constants as C
 
 from ..._facts import _services
-from ..._monitoring import _schedule, _schedulers, _webhook
+from ..._monitoring import _schedule_choice, _schedule_trial, _webhook
 from ..._records._types import SetupStep
 from .._state import RunState
 
@@ -36,25 +35,22 @@ def create(path: pathlib.Path) -> None:
         stream.write(CONTENT)
 
 
-def is_scheduled() -> bool:
-    """Return whether this controller has a scheduled check."""
-    if os.path.exists(os.path.expanduser(f"~/Library/LaunchAgents/{_schedule.LABEL}.plist")):
-        return True
-    with contextlib.suppress(OSError):
-        return _schedule.has_check(_schedulers.read_crontab())
-    return False
-
-
 def step_for_loops(state: RunState) -> SetupStep | None:
     """Return the step that saves a running training loop, if no scheduled check does."""
     observations = [check["observation"] for check in state.checks().values() if "observation" in check]
     has_loop = any(_services.is_running(loop) for observation in observations for loop in _services.loops(observation))
-    return "saving" if has_loop and not (state.setup["copy_seconds"] or is_scheduled()) else None
+    is_declined = not state.setup["settings"]["p2p_check_interval"]
+    return "saving" if has_loop and not (is_declined or has_schedule(state)) else None
+
+
+def has_schedule(state: RunState) -> bool:
+    """Return whether a scheduled check saves the loops. This run may be one."""
+    return bool(state.setup["copy_seconds"]) or _schedule_trial.is_running() or _schedule_choice.is_scheduled()
 
 
 def next_step(has_webhook_setting: bool) -> SetupStep | None:
     """Return the first step of the set-up that this controller lacks."""
-    if is_scheduled():
+    if _schedule_choice.is_scheduled():
         return None
     return (
         "schedule" if has_webhook_setting or os.path.exists(os.path.expanduser(_webhook.WEBHOOK_URL_FILE)) else "chat"

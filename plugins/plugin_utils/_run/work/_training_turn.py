@@ -12,17 +12,32 @@ from .._state import TRAINING_STEPS, RunState
 
 def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
     """Return the work that the newest check has found. A run with a second pass leaves it to that."""
-    first, last = state.plan, state.final_plan or state.plan
+    first, last = state.plan, state.last_plan
     has_second_pass = state.may_have_second_pass and any(
         key in first for key in ("installations", "founding", "builds")
     )
     if refusal or state.stopped or first.get("refusals") or first.get("moved") or has_second_pass:
         return {}
     plan = last.get("trainings")
-    if not (plan and (plan["stops"] or plan["starts"])):
+    if not (plan and (plan["stops"] or plan["starts"] or plan["schedules"])):
         return {}
+    if not (plan["stops"] or plan["starts"]):
+        return {"schedules": True}
     moving = [node for node, stop in plan["stops"].items() if stop["successor"]]
-    return {"work": TrainingWork(stops=plan["stops"], starts=plan["starts"]), "moving": moving}
+    work = TrainingWork(stops=plan["stops"], starts=plan["starts"])
+    return {"work": work, "moving": moving, "schedules": plan["schedules"]}
+
+
+def subject(state: RunState) -> str:
+    """Return what a repair's result calls the run if that was about trainings, such as `The start of lane`."""
+    tasks = state.plan["trainings"]["tasks"] if "trainings" in state.plan else {}
+    if not tasks:
+        return ""
+    cluster = state.plan["before"]["state"]
+    if len(tasks) > 1 or cluster["missing"] or not cluster["leader_agreed"]:
+        return "The run"
+    ((name, task),) = tasks.items()
+    return f"The {task} of {name}"
 
 
 def failures(state: RunState) -> list[str]:
@@ -32,4 +47,6 @@ def failures(state: RunState) -> list[str]:
         results = (result for step, result in state.node(name).final_steps.items() if step in TRAINING_STEPS)
         failed = (result for result in results if result.get("failed") or result.get("unreachable"))
         messages += [f"{name}: {_changes.failure_reason(result)}" for result in failed]
+    if state.saving_schedule.get("failed"):
+        messages.append(_changes.failure_reason(state.saving_schedule))
     return messages

@@ -23,7 +23,7 @@ from .._survey import Survey
 from ._holders import Holder
 from ._training import Training
 
-_UNKNOWN_GPU = ["", ""]
+_UNKNOWN_GPU, _COMMIT = ["", ""], "[0-9a-f]{7,40}"
 
 
 class Desired(t.NamedTuple):
@@ -90,10 +90,19 @@ def _commit(
     # A preview can't wait for the update.
     update = settings["update_to"] if survey.inputs.check_mode else None
     commit = training.declaration["revision"] or (update["revision"] if update else None) or of_node
+    if current and not (survey.has_cluster or training.declaration["revision"]):
+        commit = _commit_without_cluster(survey, training, of_node)
     # The entry may abbreviate the commit that the training has.
     if current and current["version"]["commit"].startswith(commit or ""):
         return current["version"]["commit"]
     return commit
+
+
+def _commit_without_cluster(survey: Survey, training: Training, of_controller: str | None) -> str | None:
+    """Return the commit of the operator's clone after an update or a failure. With None, the training keeps its own."""
+    if survey.traits.updates and re.fullmatch(_COMMIT, survey.request.revision):
+        return survey.request.revision
+    return of_controller if survey.traits.updates or training.phase == "failed" else None
 
 
 def _checkout_path(base: str, commit: str, gpus: list[list[str]]) -> str:
@@ -124,7 +133,7 @@ def fallback(training: Training, declared: Desired) -> Fallback | None:
     """Return the commit and the options that have last finished an iteration, as a version for the new machine."""
     trusted, point = training.holder and training.holder.declared["state"]["trusted"], training.point
     commit, options = (trusted["commit"], trusted["options"]) if trusted else (point["commit"], point["options"])
-    if point["kind"] != "saved" or options is None or not re.fullmatch("[0-9a-f]{7,40}", commit):
+    if point["kind"] != "saved" or options is None or not re.fullmatch(_COMMIT, commit):
         return None
     version, installation = declared.entry["version"], declared.installation
     # The metrics abbreviate the commit.

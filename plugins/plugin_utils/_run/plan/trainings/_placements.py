@@ -3,12 +3,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan for a training that needs its files on a machine: a first start, a move, or a replaced machine. Pure."""
 
+from ...._diagnosis.node import _gpus
 from ...._findings._advice import ObstacleName
 from ...._records._training_types import Placement
+from .. import _installation
 from . import _entry, _obstacles, _stops, _updates, _wording
 from ._entry import Desired
 from ._planning import Planning
 from ._training import Training
+
+_NO_CODE = (
+    "no repository and commit are known for it. Link the hosts file from your clone of RingRift, or set "
+    "orchestrator_repository and the entry's revision"
+)
 
 
 def plan(planning: Planning, training: Training) -> None:
@@ -16,11 +23,16 @@ def plan(planning: Planning, training: Training) -> None:
     node, subject = training.node, _subject(planning, training)
     if _is_skipped(planning, training, subject):
         return
+    if planning.may_place:
+        planning.plan["tasks"][training.name] = "move" if training.placement else "start"
     settings = planning.settings_of(node) if planning.is_managed(node) else None
     desired = _entry.desired(planning.survey, training, settings, None) if settings else None
     obstacles = _obstacles.of_placement(planning, training)
     if not (obstacles or desired or _is_being_installed(planning, node)):
-        obstacles = ["no repository and commit are known for it" if settings else f"{node} has no RingRift"]
+        obstacles = [_NO_CODE if settings else f"{node} has no RingRift"]
+    code = _installation.cluster_code(planning.survey)
+    if desired and code and code.problem and desired.entry["version"]["commit"] == code.commit:
+        obstacles.append(code.problem)
     if obstacles:
         _refuse(planning, training, f"can't start on {node}", obstacles)
         return
@@ -37,6 +49,7 @@ def refuse_reused_name(planning: Planning, training: Training) -> None:
         "begin a new training from that, give the entry a new name. To continue this one, restore its former source"
     )
     if _subject(planning, training) or not planning.survey.request.nodes:
+        planning.plan["tasks"][training.name] = "change"
         _refuse(planning, training, "does not take its entry", [reason])
 
 
@@ -84,6 +97,9 @@ def _add_start(planning: Planning, training: Training, desired: Desired | None) 
         _stops.plan_handover(planning, holder, node, at_once)
     for line in _wording.start(training, planning.survey.inputs):
         planning.add_line(name, line)
+    gpus = _gpus.count(planning.checked[node], planning.survey.cluster["hosts"][node])
+    if gpus and gpus["total"] > 1:
+        planning.add_line(name, f"a training uses one GPU, so {gpus['total'] - 1} on {node} will be idle")
     planning.plan["effects"].append(f"run {name} on {node} at once" if holder and at_once else f"run {name} on {node}")
     # While the run waits for an iteration, `next` names the node that trains.
     if not (waits_for_room or (is_handed_over and training.is_running and not at_once)):

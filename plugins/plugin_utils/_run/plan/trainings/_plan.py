@@ -4,6 +4,9 @@
 """Compare the declared trainings with those on the nodes, and plan their starts, changes, moves and stops. Pure."""
 
 from ...._base._declarations import Declaration
+from ...._facts._facts import has_heartbeat
+from ...._findings import _findings
+from ...._findings._catalogue import STABILIZE
 from ...._findings._findings import Finding
 from ...._records._training_types import TrainingPlan
 from .._desired_cluster import DesiredCluster
@@ -25,8 +28,33 @@ def plan(survey: Survey, desired: DesiredCluster) -> tuple[TrainingPlan | None, 
     # A stop may make room for another training, so the stops come first.
     unfinished = [training for training in trainings if not _leaves_finished(planning, training)]
     for training in unfinished:
+        _report_loss(planning, training)
         _plan_training(planning, training)
+    _plan_schedule(planning, unfinished)
     return planning.plan, planning.findings
+
+
+def _report_loss(planning: Planning, training: Training) -> None:
+    """Report a training whose machine gives no sign of life, with the command that continues it on another."""
+    survey, node = planning.survey, training.owner["node"] if training.owner else ""
+    is_heard = any(has_heartbeat(view, node) for view in survey.views.values())
+    is_silent = node in survey.unreachable and not (is_heard or survey.inputs.tailscale.problem())
+    if training.phase == "lost" and is_silent:
+        saved = f"saved up to iteration {training.saved_iteration}" if training.saved_iteration else "at its start"
+        text = f"{training.name} is lost, because its machine does not respond. Its series is {saved}"
+        move, names = STABILIZE.with_variables(p2p_gone=[node]), {"name": training.name}
+        planning.findings.append(_findings.make("TRAINING_LOOP.lost", node, [text], names, first=move))
+
+
+def _plan_schedule(planning: Planning, trainings: list[Training]) -> None:
+    """Schedule the check that saves the trainings, unless the operator has one or has declined it."""
+    is_starting = any(task in ("start", "move") for task in planning.plan["tasks"].values())
+    has_training = any(training.is_running for training in trainings) or (is_starting and planning.plan["effects"])
+    if planning.saved.lacks_schedule and planning.may_place and planning.survey.traits.installs and has_training:
+        minutes = planning.survey.settings["p2p_check_interval"] / 60
+        planning.plan["schedules"] = True
+        planning.plan["effects"].append("schedule the check")
+        planning.plan["lines"].append(f"save     schedule a check every {minutes:g} minutes, which saves the trainings")
 
 
 def _keeps_training(planning: Planning, holder: Holder) -> bool:

@@ -29,7 +29,9 @@ class Planning:
         self.may_act = not (survey.repairs.is_partial or survey.inputs.only_macs)
         self.may_place = self.may_act and (survey.traits.installs or survey.traits.only_diagnoses)
         self.may_change = self.may_place or (self.may_act and survey.traits.changes_trainings)
-        self.plan = TrainingPlan(stops={}, starts={}, variables={}, lines=[], effects=[], remaining={})
+        self.plan = TrainingPlan(
+            stops={}, starts={}, schedules=False, variables={}, tasks={}, lines=[], effects=[], remaining={}
+        )
         self.findings: list[Finding] = []
 
     # --- who owns what ---

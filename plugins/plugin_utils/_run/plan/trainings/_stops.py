@@ -26,6 +26,8 @@ def plan_handover(planning: Planning, holder: Holder, successor: str, at_once: b
     """Stop a training that continues on another node, or with other files on the same one."""
     reason = "it gets other files" if successor == holder.node else f"it continues once {successor} has passed a trial"
     _add(planning, holder, reason, at_once, successor=successor)
+    if successor != holder.node and holder.node in planning.desired.nodes:
+        planning.add_line(holder.name, f"after the move, the next `stabilize` gives {holder.node} self-play again")
 
 
 def _add(
@@ -44,6 +46,7 @@ def _add(
         when = " at once, without its current iteration" if at_once else " after its current iteration"
     planning.add_line(name, f"stop on {node}{when}, and save it: {reason}")
     if not successor:
+        planning.plan["tasks"].setdefault(name, "stop")
         planning.plan["effects"].append(f"stop {name} on {node} at once" if at_once else f"stop {name} on {node}")
     if holder.is_running and not at_once:
         planning.add_remaining(node, "training", f"{name} has to end its iteration")

@@ -28,7 +28,8 @@ def plan(planning: Planning, training: Training, holder: Holder) -> None:
         return
     if _gets_another_attempt(planning, holder, entry):
         entry["version"]["attempt"] = planning.survey.inputs.run_id
-    if planning.may_place:
+    if planning.may_place and holder.phase not in ("running", "stopping"):
+        planning.plan["tasks"][holder.name] = "start"
         _add_remaining(planning, holder)
     if dangers := "; ".join(_obstacles.dangers(planning, node)):
         planning.report(node, f"{holder.name} is not safe there: {dangers}", "training_blocked", not holder.is_running)
@@ -64,7 +65,7 @@ def _add_remaining(planning: Planning, holder: Holder) -> None:
             planning.add_remaining(holder.node, "training", f"{holder.name} is in its trial")
         case "waiting":
             planning.add_remaining(holder.node, "failed", f"{holder.name} is waiting for its GPU")
-        case "stopped" | "failed" | "finished":
+        case _:
             planning.add_remaining(holder.node, "failed", f"{holder.name} does not run")
 
 
@@ -77,6 +78,7 @@ def _add_start(planning: Planning, holder: Holder, entry: Entry, installation: I
     if not planning.may_change:
         return
     planning.add_line(name, f"on {node}, {text}")
+    planning.plan["tasks"].setdefault(name, "change" if holder.is_running else "start")
     planning.plan["effects"].append(f"run {name} on {node}")
     planning.plan["starts"][node] = {
         "entry": entry,
