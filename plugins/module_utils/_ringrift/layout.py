@@ -84,6 +84,8 @@ TRIAL_OPTIONS = (
 )  # fmt: skip
 # The loop saves the state of its evaluation after each game, and sends its heartbeat with this program.
 EVALUATION_FILES, HEARTBEAT_PROGRAM = "iter_*_eval_*.json", "aws"
+# The trainer publishes its events to RingRift's other processes in this folder.
+EVENTS_FOLDER_VARIABLE = "RINGRIFT_COORDINATION_DIR"
 # The data in this folder is not part of the work folder.
 SUPPLEMENT_OPTION = "--supplemental-data-dir"
 # RingRift kills processes whose command lines have one of these.

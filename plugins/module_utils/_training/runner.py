@@ -216,7 +216,7 @@ class Runner:
             return f"the loop refuses its options or its files: {error}"
         if records.is_same(version, self.state["version"]):
             return ""
-        with trial.scratch_folder(self._scratch):
+        with trial.scratch_folder(self._scratch), trial.unchanged_code(version["code"]):
             error = self._play_trial(version)
             error = trial.network_problem(self._scratch, self.work / layout.BEST_NETWORK) or error
         return f"the trial has failed: {error}" if error else ""

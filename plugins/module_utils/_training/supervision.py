@@ -45,22 +45,23 @@ class HangWatch:
     """Notices when a loop has written nothing to its work folder for STALL_SECONDS."""
 
     def __init__(self, folder: Path) -> None:
-        self._folder, self._quiet = folder, Stopwatch()
+        self._folder, self._clock = folder, Stopwatch()
         self._sizes: dict[str, int] = {}
-        self._newest = 0.0
+        self._newest = self._polled_at = self._written_at = 0.0
         self.has_hung = False
 
     def poll(self) -> bool:
         """Read the folder again, and return whether the loop hangs."""
-        files = {}
+        now, files = self._clock.seconds(), {}
         with contextlib.suppress(OSError), os.scandir(self._folder) as entries:
             files = {entry.name: entry.stat() for entry in entries}
         sizes = {name: status.st_size for name, status in files.items()}
         newest = max((status.st_mtime for status in files.values()), default=0.0)
         if sizes != self._sizes or newest > self._newest:
-            self._quiet = Stopwatch()
-        self._sizes, self._newest = sizes, newest
-        self.has_hung = self._quiet.seconds() >= STALL_SECONDS
+            # The files' own dates may come from the clock of a file server.
+            self._written_at = self._polled_at
+        self._sizes, self._newest, self._polled_at = sizes, newest, now
+        self.has_hung = now - self._written_at >= STALL_SECONDS
         return self.has_hung
 
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import shutil
 import typing as t
 from pathlib import Path
@@ -30,9 +31,28 @@ def scratch_folder(folder: Path) -> t.Iterator[None]:
         shutil.rmtree(folder, ignore_errors=True)
 
 
+@contextlib.contextmanager
+def unchanged_code(code: str) -> t.Iterator[None]:
+    """Delete the files that the block adds to the training's own checkout. RingRift's trainer keeps databases there."""
+    before = _files(code)
+    try:
+        yield
+    finally:
+        for path in _files(code) - before:
+            with contextlib.suppress(OSError):
+                os.unlink(path)
+
+
+def _files(code: str) -> set[str]:
+    # The environment is behind a link, which the search does not follow.
+    folders = ((folder, names) for folder, _folders, names in os.walk(code) if not folder.endswith("__pycache__"))
+    return {f"{folder}/{name}" for folder, names in folders for name in names}
+
+
 def variables(folder: Path, usual: t.Mapping[str, str]) -> dict[str, str]:
     """Return the variables that keep a trial inside its folder."""
-    return {**usual, "PATH": f"{folder}/bin:{usual['PATH']}", "TMPDIR": str(folder)}
+    places = {"TMPDIR": str(folder), layout.EVENTS_FOLDER_VARIABLE: str(folder / "events")}
+    return {**usual, "PATH": f"{folder}/bin:{usual['PATH']}", **places}
 
 
 def has_passed(folder: Path) -> bool:

@@ -189,6 +189,7 @@ def test_the_trial_leaves_nothing_and_sends_no_heartbeat(node):
     heartbeat.write_text(f"#!/bin/sh\ntouch {node.base}/sent\n")
     heartbeat.chmod(0o755)
     litter = "subprocess.run(['aws'], check=True); os.mkdir('checkpoints'); __import__('tempfile').mkdtemp('-litter')"
+    litter += "; open(__file__ + '-litter', 'w')"
     node.declare(version=node.with_fault("b", litter, in_trial=True), iterations=1)
     assert not node.run({"PATH": f"{heartbeat.parent}:/usr/bin:/bin", "TMPDIR": str(node.base)})["error"]
     assert not [path for pattern in ("sent", "checkpoints", "*-litter") for path in node.base.rglob(pattern)]
