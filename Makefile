@@ -100,7 +100,7 @@ matrix: setup ## each Python of the nodes, the refusal of an old controller, and
 	$(if $(OPTIONS),,$(MAKE) unit-user)
 
 scenarios: ## the longer scenarios, and the demo
-	$(MAKE) molecule SCENARIOS="roles $(if $(SHORT),,default nat seeds voters lost_voters cluster field releases deployed trainings)"
+	$(MAKE) molecule SCENARIOS="roles $(if $(SHORT),,default nat seeds voters lost_voters cluster field releases deployed trainings one_machine)"
 	$(if $(SHORT),,$(MAKE) demo demo-down OPTIONS=--small)
 
 chaos: host ## inject faults into the lab while runs restart its nodes

@@ -26,7 +26,7 @@ import typed
 
 import inventory
 
-MACHINE, CONTAINER = "lambda-gh200-1", "vast-29129151"
+MACHINE, UNFIT, CONTAINER = "lambda-gh200-1", "vultr-a100-20gb", "vast-29129151"
 HOME = Path(inventory.WORK, "home")
 SETTINGS = Path(inventory.FOLDER, "group_vars", "p2p.yml")
 HOSTS_FILE = Path(inventory.FOLDER, "distributed_hosts.yaml")
@@ -75,7 +75,9 @@ def runner(name):
 
 
 def publish(export_works):
-    LOOP.write_text(re.sub(r"EXPORT_WORKS = \w+", f"EXPORT_WORKS = {export_works}", LOOP.read_text()))
+    """Publish a loop that can export its games or not. It never can with the variable LOOP_IS_UNFIT."""
+    condition = f"{export_works} and 'LOOP_IS_UNFIT' not in __import__('os').environ"
+    LOOP.write_text(re.sub(r"EXPORT_WORKS = .*", f"EXPORT_WORKS = {condition}", LOOP.read_text()))
     lab("publish")
     origin.git("update-ref", "refs/remotes/origin/main", "HEAD")
     return origin.git("rev-parse", "HEAD")
@@ -115,6 +117,7 @@ def test_an_update_starts_it_as_the_user_and_behind_a_cordon():
     next_row(MACHINE, commit)
     assert on(MACHINE, f"ps -o user= -p {runner(MACHINE)}") == "ubuntu"
     assert on(MACHINE, "pgrep -f 'train[_]runner'")
+    assert on(MACHINE, "pgrep -f 'p2p[_]orchestrator.*--training-only'")
 
 
 def test_an_update_costs_no_iteration():
@@ -128,6 +131,20 @@ def test_an_update_costs_no_iteration():
 def test_it_survives_a_reboot():
     lab("restart", MACHINE)
     next_row(MACHINE)
+
+
+def test_a_move_to_a_machine_that_fails_its_trial_costs_no_iteration():
+    process = runner(MACHINE)
+    declare(entry(UNFIT))
+    inventory.set_variables(UNFIT, orchestrator_environment={**broken.COMMON_ENVIRONMENT, "LOOP_IS_UNFIT": "1"})
+    said = " ".join(play("stabilize.yml -e p2p_busy=restart", "failed").said.split())
+    assert f"it stays on {MACHINE}, because on {UNFIT} the trial has failed" in said
+    assert runner(MACHINE) == process
+    assert not on(UNFIT, "ls /etc/ringrift-training 2>/dev/null; pgrep -f 'alphazero[_]loop'")
+    last = next_row(MACHINE)["iteration"]
+    assert [row["iteration"] for row in rows(MACHINE)][:last] == list(range(1, last + 1))
+    declare(entry(MACHINE))
+    inventory.set_variables(UNFIT, orchestrator_environment=broken.COMMON_ENVIRONMENT)
 
 
 def test_one_edit_and_one_command_continue_it_in_a_container_without_tailscale():

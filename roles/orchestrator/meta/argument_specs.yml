@@ -77,7 +77,7 @@ argument_specs:
         default: []
       orchestrator_environment:
         description:
-          - Additional environment variables for the orchestrator, which override the node's own. Unless a variable is
+          - Additional environment variables for the orchestrator and a declared training, which override the node's own. Unless a variable is
             known to be harmless, it is stored in a file with mode 0600 and is not printed in a diff. End the name of a
             secret with C(_KEY), C(_TOKEN) or C(_SECRET), so that it is also masked once a process runs with it.
         type: dict

@@ -217,8 +217,8 @@ argument_specs:
         version_added: 1.5.0
       p2p_check_interval:
         description:
-          - The seconds between two checks that the playbook C(schedule) installs on this machine. It must be a number
-            of minutes that divides an hour, and at least five. V(0) removes the scheduled check.
+          - The seconds between two checks that the playbook C(schedule), or the start of a training, installs on this machine. It must be a number
+            of minutes that divides an hour, and at least five. With V(0), C(schedule) removes the check, and no training installs one.
         type: float
         default: 1800
         version_added: 1.5.0
