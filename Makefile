@@ -197,8 +197,10 @@ docsite: setup ## the reference of all plugins and roles as a web site, in .cach
 	.cache/docsite-venv/bin/python -m pip install --quiet --disable-pip-version-check --requirement .cache/docsite/requirements.txt --constraint requirements.txt
 	PATH="$(CURDIR)/.cache/docsite-venv/bin:$$PATH" .cache/docsite/build.sh
 
-images: setup ## screenshots of the report folders BEFORE (default: the sample) and AFTER (default: the latest), and of a week, in docs/images; needs chromium
+images: setup ## screenshots of the report folders BEFORE (default: the sample) and AFTER (default: the latest), of a week and of a training, in docs/images; needs chromium
 	$(PICTURE)docs/images/before.png file://$(abspath $(BEFORE))/report.html
 	$(PICTURE)docs/images/after.png file://$(abspath $(AFTER))/report.html
 	mkdir -p .work && TZ=UTC $(BIN)/python tools/pages/week.py > .work/week.html
 	$(PICTURE)docs/images/week.png --window-size=640,640 file://$(CURDIR)/.work/week.html
+	TZ=UTC $(BIN)/python tools/pages/curves.py > .work/training.html
+	$(PICTURE)docs/images/training.png --window-size=640,436 file://$(CURDIR)/.work/training.html

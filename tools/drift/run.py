@@ -8,6 +8,8 @@ checkout becomes the known state of its version.
 """
 
 import argparse
+import ast
+import inspect
 import json
 import re
 import sys
@@ -19,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api
-from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch, layout, log
+from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch, layout, log, metrics
 
 KNOWN = Path(__file__).with_name("known.json")
 SOURCE_FOLDERS = ("app", "config", "deploy", "scripts")
@@ -68,6 +70,20 @@ def texts_in(module: types.ModuleType) -> set[str]:
     return found
 
 
+def keys_in(module: types.ModuleType) -> set[str]:
+    """Return the texts in a parser's source that can be the keys of a record."""
+    constants = (
+        node.value for node in ast.walk(ast.parse(inspect.getsource(module))) if isinstance(node, ast.Constant)
+    )
+    return {value for value in constants if isinstance(value, str) and value.isidentifier()}
+
+
+def _has_default(source: str, word: str) -> bool:
+    """Return whether a script gives an option the default in a word such as `--lr=1e-4`."""
+    option, _equals, value = map(re.escape, word.partition("="))
+    return bool(re.search(rf'"{option}",[^)]*?default="?{value}"?[,)]', source))
+
+
 def survey(folder: Path) -> Survey:
     """Read the folder `ai-service` of a checkout."""
     paths = (path for name in SOURCE_FOLDERS for path in (folder / name).rglob("*") if path.suffix in SUFFIXES)
@@ -81,10 +97,14 @@ def survey(folder: Path) -> Survey:
         if text not in (words if text.isidentifier() else everything):
             gone.append(f"setting {text}")
     gone += [f"log phrase {text}" for text in texts_in(log) if text not in everything]
-    loop_options = set(FLAG.findall(files.get(layout.TRAINING_LOOP, "")))
+    loop = files.get(layout.TRAINING_LOOP, "")
+    loop_options = set(FLAG.findall(loop))
+    gone += [f"key of the metrics {key}" for key in keys_in(metrics) if loop and f'"{key}"' not in loop]
     for text in texts_in(layout):
         is_code = text.endswith(SUFFIXES) and "/" in text
-        if re.fullmatch(r"--[\w-]+", text):
+        if re.fullmatch(r"--[\w-]+=.+", text):
+            gone += [] if not loop or _has_default(loop, text) else [f"default of the loop {text}"]
+        elif re.fullmatch(r"--[\w-]+", text):
             gone += [] if text in loop_options else [f"option of the loop {text}"]
         elif not ((folder / text).exists() if is_code else text.rpartition("/")[2] in everything):
             gone.append(f"file {text}")

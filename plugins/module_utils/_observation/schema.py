@@ -23,6 +23,7 @@ from .._node.training_services import ServiceRole
 from .._release.installed import Engines, Installer, OrchestratorKind, Torch
 from .._release.pythons import MachinePython
 from .._release.seeds import SeedList
+from .._ringrift.metrics import Summary
 from .._service.busy import Work
 from .._service.service_status import Service
 from .._service.work_log import LoggedTraining
@@ -599,6 +600,10 @@ class WorkFolder(t.TypedDict):
     stage: str | None
     # The last iteration in its metrics, or None if they can't be read.
     finished: int | None
+    # This is None if the metrics have no row that can be read.
+    summary: Summary | None
+    # The last iteration from before the loop's process has started. It is None without a process.
+    resumed_after: int | None
     discarded: DiscardedIteration | None
     # The placement of the declared training that it belongs to.
     placement: str | None

@@ -93,7 +93,7 @@ def _work_folder(
     metrics = values.get(layout.METRICS_OPTION) or f"{folder}/{layout.METRICS}"
     path, metrics_path = (os.path.normpath(os.path.join(directory or "/", name)) for name in (folder, metrics))
     if process or (command and node.files.is_directory(path)):
-        return work_folders.read(node.files, path, metrics_path, command)
+        return work_folders.read(node.files, path, metrics_path, command, process.started_at if process else None)
     return None
 
 

@@ -21,7 +21,7 @@ from .._ringrift import layout, metrics
 from .observed_node import ObservedNode
 from .schema import DiscardedIteration, WorkFolder
 
-TEXT_LENGTH, MAX_WORDS, METRICS_TAIL_BYTES = 300, 200, 256 * 1024
+TEXT_LENGTH, MAX_WORDS, MAX_ROWS = 300, 200, 10_000
 # The search goes this many levels below the checkout's data, and below each of the other places.
 DATA_DEPTH, OTHER_DEPTH, SEARCH_SECONDS = 3, 2, 1.0
 # Providers mount their volumes here.
@@ -57,12 +57,16 @@ def _has_records(files: Files, path: str) -> bool:
     return any(files.is_file(f"{path}/{name}") for name in (layout.METRICS, layout.PROGRESS))
 
 
-def read(files: Files, path: str, metrics_path: str, command: t.Sequence[str] = ()) -> WorkFolder:
-    """Return the state of a work folder. `command` is its loop's command line, if that is known."""
+def read(
+    files: Files, path: str, metrics_path: str, command: t.Sequence[str] = (), started_at: float | None = None
+) -> WorkFolder:
+    """Return the state of a work folder. `command` and `started_at` describe its loop, as far as they are known."""
     names = files.names(path)
     games = (files.modified(f"{path}/{name}") for name in filter(layout.GAME_FILE.fullmatch, names))
     progress = _record(files.text(f"{path}/{layout.PROGRESS}"))
-    finished, stage = _last_row(files, metrics_path), progress.get("stage")
+    lines, metrics_at = files.tail(metrics_path, MAX_ROWS, metrics.MAX_BYTES), files.modified(metrics_path)
+    rows = list(metrics.valid_rows(lines))
+    finished, stage = _last_iteration(lines) if files.size(metrics_path) else 0, progress.get("stage")
     skipped = _record(files.text(metrics_path + layout.SKIP_SUFFIX))
     matches = filter(None, map(layout.DATA_FILE.fullmatch, names))
     data = [f"{path}/{match[0]}" for match in matches if int(match[1]) <= (finished or 0)]
@@ -72,13 +76,15 @@ def read(files: Files, path: str, metrics_path: str, command: t.Sequence[str] = 
         "metrics_path": metrics_path,
         "command": [secrets.mask_text(word) for word in command[:MAX_WORDS]],
         "best_at": files.modified(f"{path}/{layout.BEST_NETWORK}"),
-        "metrics_at": files.modified(metrics_path),
+        "metrics_at": metrics_at,
         "game_at": max(filter(None, games), default=None),
         "disk_percent": _disk_percent(files.real(path)),
         "signature": _signature(files, [f"{path}/{layout.BEST_NETWORK}", metrics_path, *data]),
         "iteration": _number(progress.get("iteration")),
         "stage": stage[:TEXT_LENGTH] if isinstance(stage, str) else None,
         "finished": finished,
+        "summary": metrics.summarize(rows) if rows else None,
+        "resumed_after": _last_before(started_at, rows, metrics_at) if started_at and finished is not None else None,
         "discarded": _discarded({**progress, "stage": "training"} if stage == layout.FAILED_STAGE else skipped),
     }
 
@@ -95,12 +101,20 @@ def _number(value: object) -> int | None:
     return value if type(value) is int and 0 <= value < 10**9 else None
 
 
-def _last_row(files: Files, metrics_path: str) -> int | None:
-    """Return the last iteration in the metrics: 0 if they have none, and None if they can't be read."""
-    if not files.size(metrics_path):
-        return 0
-    rows = metrics.valid_rows(files.tail(metrics_path, 2, METRICS_TAIL_BYTES))
-    return max((row.iteration for row in rows if row.iteration), default=None)
+def _last_iteration(lines: t.Sequence[str]) -> int | None:
+    """Return the last iteration in the metrics, or None if their end can't be read. The last row may be torn."""
+    return max((row.iteration for row in metrics.valid_rows(lines[-2:]) if row.iteration), default=None)
+
+
+def _last_before(moment: float, rows: t.Sequence[metrics.Row], metrics_at: float | None) -> int | None:
+    """Return the last iteration that had finished at a time, or None if the rows don't show that."""
+    is_unchanged = metrics_at is not None and metrics_at <= moment
+    for row in reversed(rows):
+        if is_unchanged or (row.finished_at is not None and row.finished_at <= moment):
+            return row.iteration
+        if row.finished_at is None:
+            return None
+    return 0
 
 
 def _discarded(record: t.Mapping[str, t.Any]) -> DiscardedIteration | None:

@@ -73,7 +73,11 @@ WORK_FOLDER_OPTION, METRICS_OPTION, WORK_FOLDER = "--work-dir", "--log-file", "d
 BEST_NETWORK, METRICS, PROGRESS = "models/best.pth", "metrics.jsonl", "progress.json"
 # The loop trains on the data of this many iterations, unless its option names another window.
 WINDOW_OPTION, WINDOW = "--train-window", 10
+# The loop's defaults for the options that its rows record.
+RECORDED_DEFAULTS = ("--lr=1e-4", "--lr-schedule=sqrt_decay", f"{WINDOW_OPTION}={WINDOW}")
 ITERATIONS_OPTION, MODEL_OPTION, CHECK_OPTION = "--iterations", "--model", "--check-files"
+# The loop runs this many iterations without its option.
+ITERATIONS = 20
 # The number counts from where the loop resumes. It exits with the status below if it refuses its files.
 ONE_ITERATION, REFUSED_FILES = (ITERATIONS_OPTION, "1", "--no-self-heal"), 78
 # These give the shortest iteration. The export needs at least three games and a budget of 64, and so few games prove

@@ -38,6 +38,12 @@ def differences(former: t.Iterable[str], options: t.Iterable[str]) -> list[str]:
     return [f"{name}: {new.get(name, default)} (was {old.get(name, default)})" for name in changed]
 
 
+def recorded_differences(recorded: t.Sequence[str], options: t.Iterable[str]) -> list[str]:
+    """Describe those of a row's options that get another value. A row also records the loop's defaults."""
+    current = values([*layout.RECORDED_DEFAULTS, *options])
+    return differences(recorded, [f"--{name}={current[name]}" for name in values(recorded)])
+
+
 def _is_same(value: str, other: str) -> bool:
     with contextlib.suppress(ValueError):
         return float(value) == float(other)

@@ -11,6 +11,7 @@ from .._base._changes import TaskFailure
 from .._desired import _firewall
 from .._desired import _types as _desired
 from .._facts._facts import Views
+from .._facts._progress import LoopProgress
 from .._facts._status import HealthStatus
 from .._findings._catalogue import Code
 from .._findings._findings import Finding
@@ -130,6 +131,7 @@ class NodeVitals(t.TypedDict):
     last_restart: t.Annotated[float | None, "epoch seconds"]
     stopped: t.Annotated[bool, "whether a person or a script has stopped its service"]
     loops: t.NotRequired[t.Annotated[list[str], "the iteration and stage of each training loop, which `jobs` counts"]]
+    progress: t.NotRequired[t.Annotated[list[LoopProgress], "the loops that run, should run, or have just ended"]]
     unsaved: t.NotRequired[t.Annotated[list[str], "the loops' work folders whose latest files the controller lacks"]]
     is_new: t.NotRequired[t.Annotated[bool, "no orchestrator has been set up to start on the machine"]]
 

@@ -12,7 +12,7 @@ Cause = t.Literal[
     "TRAINING_LOOP.stopped", "TRAINING_LOOP.restarting", "TRAINING_LOOP.stalled", "TRAINING_LOOP.ended",
     "TRAINING_LOOP.finished", "TRAINING_LOOP.switched_off", "MODEL_UNSAVED.due", "MODEL_UNSAVED.failing",
     "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "TRAINING_LOOP.crashed", "TRAINING_LOOP.waiting",
-    "TRAINING_LOOP.lost", "TRAINING_LOOP.idle", "ONLY_TRAINS",
+    "TRAINING_LOOP.lost", "TRAINING_LOOP.idle", "TRAINING_LOOP.plateau", "TRAINING_LOOP.refused", "ONLY_TRAINS",
 ]  # fmt: skip
 
 _STATUS = node_command("systemctl status ringrift-training", "reads")
@@ -65,6 +65,20 @@ CAUSES: dict[Cause, Entry] = {
         "Give the machine up and remove it from the hosts file, or declare another training for it.",
         first=DIAGNOSE,
         ends_machine=True,
+    ),
+    "TRAINING_LOOP.plateau": Entry(
+        "high",
+        "The training loop reports a plateau",
+        "The training continues, and may still promote a candidate. Look at its curve in the report, and decide "
+        "whether to change its options or to stop it.",
+        first=_STATUS,
+    ),
+    "TRAINING_LOOP.refused": Entry(
+        "high",
+        "The training loop's quality gate keeps refusing its candidates",
+        "The training continues without the data of these iterations. Read the gate's warnings under `quality_gate` in "
+        "its metrics, and decide whether to change its options or to stop it.",
+        first=_STATUS,
     ),
     "TRAINING_LOOP.ended": Entry(
         "high",

@@ -29,6 +29,8 @@ class StartingPoint(t.TypedDict):
     # The commit and the options that have finished its last iteration. The options are None if they are unknown.
     commit: str
     options: list[str] | None
+    # The few options that its last row records. They are too few to run it with.
+    recorded_options: list[str]
 
 
 def new_point(kind: t.Literal["saved", "network", "series"], path: str) -> StartingPoint:
@@ -45,6 +47,7 @@ def new_point(kind: t.Literal["saved", "network", "series"], path: str) -> Start
         "training": "",
         "commit": "",
         "options": None,
+        "recorded_options": [],
     }
 
 

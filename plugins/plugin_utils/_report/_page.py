@@ -25,6 +25,7 @@ from . import (
     _causes,
     _change_text,
     _console,
+    _curves,
     _gpus,
     _headline,
     _history,
@@ -38,6 +39,7 @@ from . import (
     _snapshot,
     _verdict,
 )
+from ._saved_metrics import SavedMetrics
 from .record import _last_day, _week
 
 # In larger clusters, the reachability matrix shows providers instead of nodes.
@@ -106,9 +108,9 @@ def plan_as_html(plan: SavedPlan, path: str = "PLAN") -> str:
     )
 
 
-def as_html(report: Report) -> str:
-    """Render `report.html`."""
-    return _rendered("report.html.j2", _text.sanitize(report))
+def as_html(report: Report, saved: t.Sequence[SavedMetrics] = ()) -> str:
+    """Render `report.html`. `saved` has the metrics from which it draws the trainings' curves."""
+    return _rendered("report.html.j2", _text.sanitize(report), saved)
 
 
 def as_markdown(report: Report) -> str:
@@ -116,7 +118,7 @@ def as_markdown(report: Report) -> str:
     return _rendered("report.md.j2", report)
 
 
-def _rendered(name: str, report: Report) -> str:
+def _rendered(name: str, report: Report, saved: t.Sequence[SavedMetrics] = ()) -> str:
     """Render a template. Both pages have the same content, so they get the same variables."""
     before, after = report["before"], report["after"]
     witnesses = [node for node, state in before["nodes"].items() if "failed_probes" in state]
@@ -156,6 +158,7 @@ def _rendered(name: str, report: Report) -> str:
         mapped=[node for node in nodes if node["name"] not in trainers],
         header=_node_table.HEADER,
         week=_week.of(report["history"].get("checks", ()), rows),
+        trainings=_curves.of(after, saved, epoch_seconds(report["run"]["finished"]) or 0.0),
         keeping=[node for node, state in after["nodes"].items() if state.get("keeps_jobs")],
         matrix=_matrix(report),
         restarts=_timeline(report["restarts"]),

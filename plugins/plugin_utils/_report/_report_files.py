@@ -25,6 +25,7 @@ from .._records._types import (
     SavedPlan,
 )
 from . import _headline, _history, _next_step, _page, _report, _request, _result, _screen, _verdict
+from ._saved_metrics import SavedMetrics
 from .record import _record
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
@@ -240,12 +241,17 @@ def _expire_repeats(directory: str, report: Report) -> None:
 
 
 def write(
-    report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: SavedPlan | None = None
+    report: Report,
+    audit: t.Sequence[object],
+    settings: ReportSettings,
+    plan: SavedPlan | None = None,
+    saved: t.Sequence[SavedMetrics] = (),
 ) -> dict[str, t.Any]:
     """Write the report in all its forms, the link `latest` and the audit log. Raises OSError.
 
-    With a `plan`, also write `plan.json` and `plan.html`. Return the result of the step `report`, in which
-    `failing` lists the findings that fail the run under `p2p_fail_on`.
+    With a `plan`, also write `plan.json` and `plan.html`. `saved` has the metrics for the trainings' curves.
+    Return the result of the step `report`, in which `failing` lists the findings that fail the run under
+    `p2p_fail_on`.
     """
     directory = directory_of(settings)
     target = os.path.join(directory, report["run"]["id"])
@@ -261,7 +267,7 @@ def write(
     os.makedirs(target, exist_ok=True)
     _write(os.path.join(target, "report.json"), _as_json(report))
     _write(os.path.join(target, "report.md"), _page.as_markdown(report))
-    _write(os.path.join(target, "report.html"), _page.as_html(report))
+    _write(os.path.join(target, "report.html"), _page.as_html(report, saved))
     _write(os.path.join(target, STATUS_FILE), "\n".join(_screen.status_of_report(report)) + "\n")
     if plan is not None:
         _write(os.path.join(target, "plan.json"), _as_json(plan))

@@ -23,6 +23,7 @@ from . import (
     _next_step,
     _node_table,
     _open_tasks,
+    _progress_text,
     _protection,
     _report,
     _request,
@@ -123,9 +124,9 @@ def status_lines(
     checked = datetime.datetime.fromtimestamp(moment).astimezone().strftime("Checked on %a %d %b at %H:%M %Z.")
     ending = [*verdict, _state(snapshot), *_gpus.verdict(snapshot), checked]
     table = [] if _snapshot.checked_none(snapshot) else _node_table.lines(snapshot, coverage)
-    return _joined(
-        table, _layout.labelled("24 h", history, _layout.LOG_WIDTH), _layout.paragraphs(ending, _layout.LOG_WIDTH)
-    )
+    progress = _layout.labelled("training", _progress_text.lines(snapshot, moment), None)
+    last_day = _layout.labelled("24 h", history, _layout.LOG_WIDTH)
+    return _joined(table, [*progress, *last_day], _layout.paragraphs(ending, _layout.LOG_WIDTH))
 
 
 def status_of_report(report: Report) -> list[str]:

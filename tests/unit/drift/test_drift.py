@@ -61,6 +61,23 @@ def test_it_lists_a_change(script, tmp_path, capsys, old, new, line):
     assert line in capsys.readouterr().out.splitlines()
 
 
+@pytest.mark.parametrize(
+    ("old", "new", "line"),
+    [
+        ('"estimated_elo"', '"elo"', "gone: key of the metrics estimated_elo"),
+        ('"base_lr"', '"rate"', "gone: key of the metrics base_lr"),
+        ("default=1e-4", "default=5e-5", "gone: default of the loop --lr=1e-4"),
+    ],
+)
+def test_it_lists_a_change_of_the_loop(script, tmp_path, capsys, old, new, line):
+    loop = tmp_path / "ai-service" / layout.TRAINING_LOOP
+    loop.write_text('ap.add_argument("--lr", type=float, default=1e-4)\nrow = {"estimated_elo": 1, "base_lr": 2}')
+    drift.main([str(tmp_path), "--record"])
+    loop.write_text(loop.read_text().replace(old, new))
+    assert drift.main([str(tmp_path)]) == 1
+    assert capsys.readouterr().out.splitlines() == [line]
+
+
 def test_another_folder_is_refused(tmp_path, capsys):
     with pytest.raises(SystemExit):
         drift.main([str(tmp_path)])

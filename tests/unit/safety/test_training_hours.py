@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A training has its GPU alone, reports each failure, and is saved by default. This runs in the simulator."""
 
+import json
 import os
 import shutil
 
@@ -114,6 +115,13 @@ def test_the_plan_names_each_option_that_changes(started):
     assert "the options lr: 1e-4 (was 5e-5), train-window: 5 (was the loop's default) after" in text
     started.declare(started.second, options={"lr": 0.00005, "lr-schedule": "sqrt_decay"})
     assert "its options change to lr-schedule: sqrt_decay (was fixed) " in started.play("stabilize --check").text
+
+
+def test_a_set_without_a_command_line_has_the_options_of_its_last_row(started):
+    (file,) = started.archive.glob("*/*/continue/set.json")
+    file.write_text(json.dumps({**json.loads(file.read_text()), "command": []}))
+    started.declare(started.second, options={"train-window": 5, "board-type": "hex8"})
+    assert "its options change to train-window: 5 (was 3) " in started.play("stabilize --check").text
 
 
 # --- saving ---

@@ -8,20 +8,13 @@ import collections
 from ....module_utils._node.training_services import ServiceRole
 from ....module_utils._observation.schema import Observation, TrainingService, WorkFolder
 from ....module_utils._service.busy import JobKind
-from ..._facts import _facts, _phases, _services
+from ..._facts import _facts, _phases, _progress, _services
 from .._types import NodeVitals
 from . import _crashes
 
 DAY = 86400.0
 REVISION_LENGTH = 7
 _JOB_KINDS: dict[ServiceRole, JobKind] = {"loop": "training", "worker": "selfplay", "evaluator": "other"}
-# What a loop does after it has reported a stage.
-_STAGES = {
-    "selfplay_started": "self-play",
-    "selfplay_done": "training",
-    "training_done": "evaluation",
-    "evaluation_started": "evaluation",
-}
 
 
 def of(observation: Observation) -> NodeVitals:
@@ -53,6 +46,8 @@ def of(observation: Observation) -> NodeVitals:
     shown = (service for service in observation["services"] if service["pid"] or service["declared"])
     if loops := [_position(service, service["work"]) for service in shown if service["work"]]:
         vitals["loops"] = loops
+    if progress := _progress.shown_loops(observation):
+        vitals["progress"] = progress
     if unsaved := [work["path"] for work in _services.unsaved(observation)]:
         vitals["unsaved"] = unsaved
     return vitals
@@ -63,6 +58,6 @@ def _position(service: TrainingService, work: WorkFolder) -> str:
     phase = _phases.of(service) if service["declared"] else "running"
     if phase not in ("running", "stopping"):
         return phase
-    stage = _STAGES.get(work["stage"] or "", work["stage"])
+    stage = _progress.stage_of(work)
     position = "starting" if work["iteration"] is None else f"iteration {work['iteration']}, {stage}"
     return position if phase == "running" else f"{phase}: {position}"

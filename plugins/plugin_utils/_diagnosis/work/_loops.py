@@ -19,7 +19,7 @@ from ..._findings._findings import Finding
 from .._activity import Loop, unsaved_paths
 from .._view import ClusterView, NodeView, for_each_node
 from ..node import _gpus, _machine
-from . import _runner
+from . import _runner, _verdicts
 from ._loop_history import is_recent
 from ._runner import Problem
 
@@ -49,6 +49,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             finding = _findings.make(cause, node.name, [f"{name} {text}", *service["last_lines"]], first=first)
             yield _findings.with_obstacle(finding, obstacle) if obstacle else finding
         if service["work"]:
+            yield from _verdicts.find(node.name, service, service["work"], now)
             yield from _unsaved(node.name, service["work"], loop, now, _services.has_finished(service))
             yield from _full_volume(node, service["work"]) if service["pid"] or service["is_enabled"] else ()
     for loop in (loop for loop in loops if loop["gone_at"]):

@@ -1,14 +1,14 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write the daily message: what has become of the GPU hours, the brief episodes, and what to watch. Pure."""
+"""Write the daily message: the GPU hours, the trainings, the brief episodes, and what to watch. Pure."""
 
 import itertools
 import typing as t
 
 from ..._base import _text
 from ..._records._types import ClusterSnapshot
-from ..._report import _node_table, _resolution
+from ..._report import _node_table, _progress_text, _resolution
 from ..._report.record import _durations, _gaps, _hours, _last_day
 from ..._report.record._hours import format_hours
 from ..._report.record._record import DAY, Check
@@ -47,12 +47,21 @@ def text(checks: t.Sequence[Check], snapshot: ClusterSnapshot, ending: t.Sequenc
     account = [_markup.prose(line, LINE_LENGTH) for line in (*_account(checks), *_alerted(episodes, checks), *brief)]
     watched = [episode for episode in episodes if episode.has_lasted and _is_medium_cause(episode)]
     watched = [episode for episode in watched if not _is_settled(episode, summarized or now)]
-    for figures in FIGURES_PER_CAUSE:
-        message = "\n".join([*account, *_watch(watched, now, figures), *ending])
+    watch_layouts = [_watch(watched, now, figures) for figures in FIGURES_PER_CAUSE]
+    for trainings, watch in itertools.product(_training_layouts(snapshot, now), watch_layouts):
+        message = "\n".join([*account, *trainings, *watch, *ending])
         if len(message) <= _markup.MAX_LENGTH:
             return message
     others = _markup.prose(f"Watch: {_problem_text.listed(episode.key for episode in watched)}", LINE_LENGTH)
     return "\n".join([*account, others, *ending])
+
+
+def _training_layouts(snapshot: ClusterSnapshot, now: float) -> t.Iterator[list[str]]:
+    """Yield a line for each training, and then ever fewer of them."""
+    lines = [_markup.prose(f"Training {line}.", LINE_LENGTH) for line in _progress_text.lines(snapshot, now)]
+    yield lines
+    for shown in reversed(range(len(lines))):
+        yield [*lines[:shown], f"`status` shows {_text.pluralize(len(lines) - shown, 'more training')}."]
 
 
 def _account(checks: t.Sequence[Check]) -> list[str]:

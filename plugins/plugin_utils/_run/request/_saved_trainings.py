@@ -71,11 +71,12 @@ def _of_series(kind: t.Literal["saved", "series"], series: Series) -> StartingPo
     }
     if manifest is None:
         return {**point, "problem": f"{series.folder} has no complete set"}
-    first_network = manifest["files"].get(layout.BEST_NETWORK, "")
+    first_network, last_row = manifest["files"].get(layout.BEST_NETWORK, ""), None
     if manifest["iteration"]:
-        first_network = ""
-        with contextlib.suppress(OSError), (series.set_folder / layout.METRICS).open("rb") as rows:
-            first_network = metrics.first_network(rows.readline(metrics.MAX_ROW_BYTES))
+        rows = b""
+        with contextlib.suppress(OSError):
+            rows = (series.set_folder / layout.METRICS).read_bytes()
+        first_network, last_row = metrics.first_network(rows), metrics.last_row(rows)
     return {
         **point,
         "iteration": manifest["iteration"],
@@ -83,6 +84,7 @@ def _of_series(kind: t.Literal["saved", "series"], series: Series) -> StartingPo
         "first_network": first_network,
         "commit": manifest["commit"],
         "options": _loop_options.of_command(manifest["command"]) if manifest["command"] else None,
+        "recorded_options": list(last_row.options) if last_row else [],
     }
 
 

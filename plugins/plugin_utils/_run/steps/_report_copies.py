@@ -7,7 +7,7 @@ from ansible.errors import AnsibleActionFail
 
 from ..._base import _network_archive
 from ..._base._module_action import ActionResult, Variables
-from ..._report import _report_files, _saved_loops
+from ..._report import _report_files, _saved_loops, _saved_metrics
 from .._state import RunState
 from ..request import _task_context
 
@@ -27,7 +27,8 @@ class ReportCopies(_task_context.RunAction):
         if not saved:
             return {"changed": False}
         report = _saved_loops.corrected(_task_context.report_of(settings, state.setup["run"]["id"]), saved)
+        metrics = _saved_metrics.read(settings["p2p_networks_directory"])
         try:
-            return {**_report_files.write(report, [], settings), "_ansible_verbose_override": True}
+            return {**_report_files.write(report, [], settings, saved=metrics), "_ansible_verbose_override": True}
         except OSError as exc:
             raise AnsibleActionFail(f"the report cannot be written again: {exc}") from exc

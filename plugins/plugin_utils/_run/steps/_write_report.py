@@ -12,7 +12,7 @@ from ansible.errors import AnsibleActionFail
 
 from ..._base import _changes
 from ..._base._module_action import ActionResult, Variables
-from ..._base._settings import ReportSettings
+from ..._base._settings import ReportSettings, Settings
 from ..._monitoring import _notify, _schedule_trial, _startup_alert
 from ..._monitoring._notify import NotificationOutcome
 from ..._records._run_types import RunPlan
@@ -24,6 +24,7 @@ from ..._report import (
     _reports_directory,
     _request,
     _result,
+    _saved_metrics,
     _screen,
     _unfinished_runs,
 )
@@ -308,10 +309,11 @@ def _printed_by_callback() -> bool:
 
 
 def _written(
-    report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: SavedPlan | None = None
+    report: Report, audit: t.Sequence[object], settings: Settings, plan: SavedPlan | None = None
 ) -> ActionResult:
+    saved = _saved_metrics.read(settings["p2p_networks_directory"])
     try:
-        return _report_files.write(report, audit, settings, plan)
+        return _report_files.write(report, audit, settings, plan, saved)
     except OSError as exc:
         raise AnsibleActionFail(
             f"the report cannot be written to {_report_files.directory_of(settings)}: {exc};"

@@ -44,7 +44,11 @@ def _origin(training: Training, inputs: EvaluationInputs) -> str:
 
 def _changed_options(training: Training) -> t.Iterator[str]:
     former, options = training.point["options"], training.declaration["options"]
-    if former is None:
+    if former is None and (recorded := training.point["recorded_options"]):
+        if differences := _loop_options.recorded_differences(recorded, options):
+            yield f"its options change to {', '.join(differences)}"
+        yield "most options that its series last ran with are unknown, because no check has seen them"
+    elif former is None:
         values = [f"{name}: {value}" for name, value in _loop_options.values(options).items()]
         yield f"no check has seen the options that its series last ran with. It gets {', '.join(values) or 'none'}"
     elif differences := _loop_options.differences(former, options):

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Describe each training loop's progress in one line. Pure, apart from the local time zone."""
+
+import time
+
+from .._base import _text
+from .._facts._progress import LoopProgress, Results
+from .._records._types import ClusterSnapshot
+
+HOUR, DAY = 3600.0, 86400.0
+MAX_NAME_LENGTH, MAX_STAGE_LENGTH, MAX_DATED_DAYS = 60, 30, 300
+
+
+def loops(snapshot: ClusterSnapshot) -> list[tuple[str, LoopProgress]]:
+    """Return each loop with its node. The running ones come first."""
+    found = []
+    for node in sorted(snapshot["nodes"], key=_text.natural_key):
+        if vitals := snapshot["nodes"][node].get("vitals"):
+            found += [(node, loop) for loop in vitals.get("progress", ())]
+    return sorted(found, key=lambda item: item[1]["phase"] != "running")
+
+
+def lines(snapshot: ClusterSnapshot, now: float) -> list[str]:
+    """Return a line for each loop."""
+    return [_text.one_line(f"{title(loop['name'], node)}: {describe(loop, now)}") for node, loop in loops(snapshot)]
+
+
+def title(name: str, node: str) -> str:
+    """Return what a loop is called."""
+    return f"{name[:MAX_NAME_LENGTH]} on {node}"
+
+
+def describe(loop: LoopProgress, now: float) -> str:
+    """Return a loop's figures, without those that are unknown."""
+    end = _end(loop["ends_at"], now) if loop["ends_at"] else ""
+    return "; ".join(filter(None, [_position(loop), describe_results(loop), end]))
+
+
+def describe_results(results: Results) -> str:
+    """Return a text such as `rating 1623, last promotion in iteration 9, 41 h of training`."""
+    parts = []
+    if results["rating"] is not None:
+        parts.append(f"rating {results['rating']:.0f}")
+    if results["promoted_in"] is not None:
+        parts.append(f"last promotion in iteration {results['promoted_in']}")
+    elif results["promotions"] == 0:
+        parts.append("no promotion")
+    if (hours := results["hours"]) is not None:
+        parts.append(f"{round(hours, 1 if hours < 10 else 0):g} h of training")
+    return ", ".join(parts)
+
+
+def _position(loop: LoopProgress) -> str:
+    phase, target = loop["phase"], f" of {loop['target']}" if loop["target"] else ""
+    if loop["stage"]:
+        position = f"iteration {loop['iteration']}{target}, {loop['stage'][:MAX_STAGE_LENGTH]}"
+        return position if phase == "running" else f"{phase}: {position}"
+    if loop["iteration"] is None:
+        return phase
+    return f"{phase} after iteration {loop['iteration']}{target}" if loop["iteration"] else f"{phase}, no iteration yet"
+
+
+def _end(moment: float, now: float) -> str:
+    """Return a rough end. A time of day would claim more than the iterations so far can tell."""
+    left = moment - now
+    if left < HOUR:
+        return "may end within an hour"
+    if left < 1.5 * DAY:
+        return f"ends in about {left / HOUR:.0f} h"
+    date = time.strftime(" (%a %d %b)", time.localtime(moment)) if left < MAX_DATED_DAYS * DAY else ""
+    return f"ends in about {left / DAY:.0f} days{date}"
