@@ -144,7 +144,8 @@ class _Check:
         request, scope = self.state.request, self.setup["scope"]
         broken = [name for name in update["nodes"] if name not in update["before"]["state"]["connected_ids"]]
         run_plan = _run_plan.without_work(update)
-        if broken and not (request.leader or request.gone or self.setup["settings"]["p2p_plan"]):
+        has_exact_request = request.leader or request.gone or self.setup["settings"]["p2p_plan"]
+        if broken and not has_exact_request:
             repairs = self._evaluate(inputs._replace(selected=broken, held=scope))
             run_plan = run_plan if repairs.get("refusals") else repairs
         # The last report compares its findings with these, which include the update.

@@ -12,7 +12,7 @@ from .._ringrift.launch import TOKEN_VARIABLE
 from .path_states import PathStates
 from .storage import Storage
 
-# This matches a token in a unit, a script or a file of variables. A reference to another variable is no token.
+# The pattern matches a token in a unit, a script or a file of variables. A reference to a variable is no token.
 _ASSIGNED = re.compile(rf"""((?:\b{TOKEN_VARIABLE}=|--auth-token[= ]+)["']?)([^\s"'$`;\\][^\s"';]*)""".encode())
 
 

@@ -43,7 +43,7 @@ SETTINGS = managed_files.SETTINGS
 SECRET_SETTINGS = managed_files.SECRET_SETTINGS
 # These variables in the managed settings replace parts of the command.
 FOLDER_VARIABLE, PYTHON_VARIABLE, SCRIPT_VARIABLE = "ORCHESTRATOR_FOLDER", "ORCHESTRATOR_PYTHON", "ORCHESTRATOR_SCRIPT"
-# This one is put in front of PYTHONPATH, whoever sets that. So its value ends with a colon.
+# The value of this variable goes in front of PYTHONPATH, whoever sets that, so it ends with a colon.
 PREFIX_VARIABLE = "ORCHESTRATOR_PYTHONPATH_PREFIX"
 _PREFIX_LINE = f'export PYTHONPATH="${{{PREFIX_VARIABLE}:-}}${{PYTHONPATH:-}}"\n'
 _TOKEN_OPTION = "--auth-token"
@@ -81,8 +81,10 @@ def desired_script(existing: str, request: CommandRequest, state_folder: str) ->
     """Return the desired text of the script. An existing managed script is kept, and corrected if necessary."""
     script = _saved_script(existing, request, state_folder)
     beginning, found, call = script.rpartition("\nexec ")
-    needs_line = found and PREFIX_VARIABLE in (request.get("overridden") or ()) and PREFIX_VARIABLE not in script
-    return f"{beginning}\n{_PREFIX_LINE}exec {call}" if needs_line else script
+    has_prefix = PREFIX_VARIABLE in (request.get("overridden") or ())
+    if found and has_prefix and PREFIX_VARIABLE not in script:
+        return f"{beginning}\n{_PREFIX_LINE}exec {call}"
+    return script
 
 
 def _saved_script(existing: str, request: CommandRequest, state_folder: str) -> str:

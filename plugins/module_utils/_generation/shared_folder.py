@@ -69,7 +69,8 @@ def _access_within(file: os.stat_result, folder: os.stat_result) -> tuple[int, i
         gid, mode = folder.st_gid, mode | (file.st_mode & (stat.S_IROTH | stat.S_IXOTH)) << 3
     owner_could_read = file.st_mode & (stat.S_IRGRP if folder.st_uid in _members(file.st_gid) else stat.S_IROTH)
     owner_can_read = mode & stat.S_IRGRP and (is_personal or folder.st_uid in members)
-    if has_other_owner and uid == 0 and owner_could_read and not owner_can_read:
+    locks_owner_out = owner_could_read and not owner_can_read
+    if has_other_owner and uid == 0 and locks_owner_out:
         uid = folder.st_uid
     return uid, gid, mode
 

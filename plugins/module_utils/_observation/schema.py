@@ -586,7 +586,7 @@ class WorkFolder(t.TypedDict):
 
     path: str
     metrics_path: str
-    # This is empty if neither a process nor a unit shows it.
+    # The command is empty if neither a process nor a unit shows it.
     command: list[str]
     best_at: float | None
     metrics_at: float | None
@@ -594,7 +594,7 @@ class WorkFolder(t.TypedDict):
     game_at: float | None
     # The used share of its file system.
     disk_percent: float | None
-    # This changes with the best network, the metrics, and the data of the finished iterations.
+    # The signature changes with the best network, the metrics, and the data of the finished iterations.
     signature: str
     iteration: int | None
     stage: str | None

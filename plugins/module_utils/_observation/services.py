@@ -50,8 +50,10 @@ def probe(node: ObservedNode) -> list[TrainingService]:
             continue
         seen.add(real_path)
         of_unit = [one for one in services if unit and one["unit"] == unit and not one["work"]]
-        services += [] if of_unit else [_service(node, "loop", None, None)]
-        (of_unit or services)[-1]["work"] = work_folders.read(node.files, path, metrics_path)
+        if not of_unit:
+            of_unit = [_service(node, "loop", None, None)]
+            services += of_unit
+        of_unit[-1]["work"] = work_folders.read(node.files, path, metrics_path)
     return services[:MAX_SERVICES]
 
 

@@ -80,7 +80,7 @@ ITERATIONS_OPTION, MODEL_OPTION, CHECK_OPTION = "--iterations", "--model", "--ch
 ITERATIONS = 20
 # The number counts from where the loop resumes. It exits with the status below if it refuses its files.
 ONE_ITERATION, REFUSED_FILES = (ITERATIONS_OPTION, "1", "--no-self-heal"), 78
-# These give the shortest iteration. The export needs at least three games and a budget of 64, and so few games prove
+# A trial is the shortest iteration. The export needs at least three games and a budget of 64, and so few games prove
 # nothing about quality.
 TRIAL_OPTIONS = (
     "--games-per-iter", "3", "--selfplay-budget", "64", "--epochs", "1", "--eval-budget", "64",
@@ -99,9 +99,9 @@ LOOP_VARIABLES = {"TORCH_COMPILE_DISABLE": "1", "RINGRIFT_DISABLE_TORCH_COMPILE"
 DATA_FILE = re.compile(r"iter_(\d+)\.npz")
 # Without this option, it compares new data with that of its last iterations, and reads it if a row has no summary.
 NO_QUALITY_OPTION, COMPARED_ITERATIONS = "--skip-quality-check", 5
-# It checks the iterations of an earlier loop against this file, and one beside its metrics.
+# The loop checks the iterations of an earlier loop against this file, and one beside its metrics.
 QUALITY_HISTORY, PREFIX_SUFFIX = "data_quality_history.jsonl", ".legacy-prefix.json"
-# It records the last iteration that it has given up beside its metrics, but a failed training only as its stage.
+# The loop records the last iteration that it has given up beside its metrics, but a failed training only as its stage.
 SKIP_SUFFIX, FAILED_STAGE, FINISHED_STAGE = ".skipped.json", "training_failed", "complete"
 # The loop writes one of these after each game of its self-play and of its evaluation.
 GAME_FILE = re.compile(r"iter_\d+_(selfplay_\w+\.jsonl|eval_\w+\.json)")

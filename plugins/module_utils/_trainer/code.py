@@ -42,7 +42,7 @@ def install(entry: Entry, installation: Installation, credential: str | None, ow
     `installation` only has the paths of the interpreters that come before the machine's usual ones. `own` has the
     operator's variables.
     """
-    from .._release import new_checkout  # This is slow to import, and the other steps don't need it.
+    from .._release import new_checkout  # The module is slow to import, and the other steps don't need it.
 
     files.make_folders(f"{entry['base']}/{records.CODE}", owner=users.ids_of(entry["user"]))
     paths = [python["path"] for python in installation["pythons"]]

@@ -22,7 +22,7 @@ STOP = f"{FOLDER}/stop"
 WRITE_ERROR = "/dev/shm/ringrift-p2p-runner.error"
 # The base has the name of the orchestrator's checkout, with this ending.
 BASE_SUFFIX = "-trainings"
-# These are in the base. The first has a checkout for each commit.
+# The entry's base folder has these names. The folder CODE has a checkout for each commit.
 CODE, INCOMING, STATE, LOCK = ".code", ".incoming", ".state.json", ".lock"
 # The scratch folders of the runner's trial, and of the trial that precedes a move.
 TRIAL, MOVE_TRIAL = ".trial", ".move-trial"

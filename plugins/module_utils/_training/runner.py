@@ -52,7 +52,9 @@ def _text(path: Path) -> str | None:
 def active_entry() -> Entry | None:
     """Return the node's entry, or None if the training is to stop."""
     entry = records.entry_of(_text(Path(records.ENTRY)))
-    return None if entry is None or entry["is_stopping"] or os.path.lexists(records.STOP) else entry
+    if entry is None or entry["is_stopping"] or os.path.lexists(records.STOP):
+        return None
+    return entry
 
 
 def _replace(path: Path, content: bytes) -> None:
@@ -178,7 +180,8 @@ class Runner:
     def _try_on_gpu(self, version: Version, entry: Entry) -> float:
         """Try a version unless the machine's GPU fails, and return the pause that should follow."""
         error, in_use = self._gpu_error(version), self.state["version"]
-        if error and in_use and in_use["gpus"] and not self._gpu_error(in_use):
+        with_gpu = in_use if in_use and in_use["gpus"] else None
+        if error and with_gpu and not self._gpu_error(with_gpu):
             # The fault is in the new version, unless the GPU has only just become ready.
             self._record_trial(version, entry, self._gpu_error(version) or self._trial_error(version))
             error = ""

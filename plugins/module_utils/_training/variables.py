@@ -38,7 +38,7 @@ def path_of(name: str) -> str:
 def of_image(entry: Entry) -> dict[str, str]:
     """Return the variables of a container's image, which a login over SSH lacks. Only root can read them."""
     found = procfs.environment(1) if entry["hooks"] else {}
-    # These belong to the image's own Python, and would break that of the environment.
+    # The two variables belong to the image's own Python, and would break that of the environment.
     return {name: value for name, value in found.items() if name not in ("PYTHONHOME", "PYTHONPATH")}
 
 

@@ -60,7 +60,7 @@ class Host(HostSummary):
     path: str | None
     venv_activate: str | None
     userspace_tailscale: bool
-    # Its RingRift only uses Tailscale (see `_topology/_tailscale_only.py`). The hosts file can't say that.
+    # The node's RingRift only uses Tailscale (see `_topology/_tailscale_only.py`). The hosts file can't say that.
     tailscale_only: bool
     # Why it is in maintenance.
     maintenance: str | None

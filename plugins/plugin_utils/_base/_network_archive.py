@@ -91,7 +91,7 @@ class Archive:
         """Locate the archive. `directory` is `p2p_networks_directory`."""
         self.folder, self._directory, self._node = _folder_of(directory, node), directory, node
         self._work, self._name = work, _safe(os.path.basename(work["path"])) or "_"
-        # It keeps the downloads and the error of a copy until that has finished.
+        # This folder keeps the downloads and the error of a copy until the copy has finished.
         self.incoming = self.folder / f".incoming-{hashlib.sha256(work['path'].encode()).hexdigest()[:12]}"
 
     def _with_same_name(self) -> list[Series]:

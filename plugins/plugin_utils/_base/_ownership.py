@@ -82,7 +82,8 @@ def follow_copy(directory: str, series: Series, node: str, entry: Entry, is_runn
     owner, former = own
     has_training = (owner["node"], owner["placement"]) == (node, entry["placement"])
     is_newest = is_running or manifest["iteration"] >= former.saved_iteration()
-    if has_training and is_newest and manifest["iteration"] and former.folder != series.folder:
+    is_other_series = manifest["iteration"] and former.folder != series.folder
+    if has_training and is_newest and is_other_series:
         assign(directory, series, owner)
 
 

@@ -18,30 +18,33 @@ class Traits(t.NamedTuple):
 
     # A task with a goal is remembered until all its nodes have reached it.
     goal: Goal | None = None
-    # It changes nothing anywhere, it ends after its first check, or it may change the nodes' files and processes.
+    # The task changes nothing anywhere.
     only_reads: bool = False
+    # The task ends after its first check.
     only_diagnoses: bool = False
+    # The task may change the nodes' files and processes.
     changes_nodes: bool = False
-    # It installs RingRift on an empty machine, or shows that it would.
+    # The task installs RingRift on an empty machine, or shows that it would.
     installs: bool = False
-    # It also changes the Mac on which it runs, or only does so for a change of leader.
+    # The task also changes the Mac on which it runs, or only does so for a change of leader.
     changes_mac: bool = False
     hands_over_mac: bool = False
-    # It can go on for hours after its report, to wait for jobs.
+    # The task can go on for hours after its report, to wait for jobs.
     has_long_wait: bool = False
-    # It is done when it has reached its goal, even if the cluster still needs repairs.
+    # The task is done when it has reached its goal, even if the cluster still needs repairs.
     needs_only_goal: bool = False
-    # It ends with steps on the controller.
+    # The task ends with steps on the controller.
     has_last_steps: bool = False
-    # It repairs, and restarts each node until the keeper runs it. Or it installs the keeper without either.
+    # The task repairs, and restarts each node until the keeper runs it.
     sets_up: bool = False
+    # The task installs the keeper without a repair or a restart.
     only_protects: bool = False
-    # It builds a new list of voters.
+    # The task builds a new list of voters.
     recovers: bool = False
     takes_tags: bool = False
     # A setting without effect is only a warning.
     is_lenient: bool = False
-    # Those of its settings that other tasks ignore.
+    # The settings that only this task reads.
     settings: tuple[str, ...] = ()
 
     @property

@@ -35,7 +35,7 @@ def printable(text: str, *, lines: bool = True, colours: bool = False) -> str:
 
     Tabs are always kept. `lines` keeps newlines, and `colours` keeps the terminal's colour codes.
     """
-    # This is much faster for a part of a model. A subclass takes the slow way, which drops Ansible's mark of trust.
+    # The shortcut is much faster for a part of a model. A subclass must lose Ansible's mark of trust below.
     if type(text) is str and text.isprintable():
         return text
     pattern = _SUSPECT_EXCEPT_COLOURS if colours else _SUSPECT if lines else _SUSPECT_IN_LINE

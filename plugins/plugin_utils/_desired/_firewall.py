@@ -33,7 +33,7 @@ USELESS = (
     "that setting; the set-up closes the ports of Raft and SWIM"
 )
 RULES_REMOVED = InactiveFirewall(
-    "its rules were removed while the orchestrator was running, or their trial period expired before a run confirmed "
+    "its rules were removed while the orchestrator was running, or their probation expired before a run confirmed "
     f"that they block no member: {LOAD_COMMAND}",
     LOAD_COMMAND,
 )

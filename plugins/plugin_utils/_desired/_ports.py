@@ -79,7 +79,9 @@ def closable(settings: NodeSettings, observation: Observation, has_leader: bool)
     engines = kept(settings, observation)
     ports = set() if SWIM_VARIABLE in engines or hides_swim(observation) else {SWIM_PORT}
     is_raft_on = is_true(observation["running"]["environment"].get(RAFT_VARIABLE, "true"))
-    return ports.union(RAFT_PORTS if has_leader and is_raft_on and RAFT_VARIABLE not in engines else ())
+    if has_leader and is_raft_on and RAFT_VARIABLE not in engines:
+        ports.update(RAFT_PORTS)
+    return ports
 
 
 def in_use(observation: Observation) -> set[int]:

@@ -58,7 +58,7 @@ class LocalLog(t.NamedTuple):
     switches: t.Mapping[str, str] | None = None
     # The version text of its next start. It is only read while no process is known to run.
     next_version: str | None = None
-    # Its agent runs the start check, which holds it back while another node has taken over.
+    # The Mac's agent runs the start check, which holds the orchestrator back while another node has taken over.
     is_waiting: bool = False
 
 

@@ -123,7 +123,7 @@ RULES: tuple[Rule, ...] = (
     _logs.find,
     _logs.find_on_leader,
 )
-# These apply if the machines only train.
+# These rules apply if the machines only train.
 RULES_WITHOUT_CLUSTER: tuple[Rule, ...] = (
     _unreachable.find,
     _gone_machines.find,

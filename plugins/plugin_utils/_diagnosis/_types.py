@@ -55,7 +55,7 @@ class DiagnosisContext(t.NamedTuple):
     maintenance: t.Mapping[str, str] = {}
     # The finding of each node without an orchestrator.
     not_installed: t.Mapping[str, Finding] = {}
-    # Those of them that only run a declared training, and how the trainings differ from their entries.
+    # The nodes that only run a declared training, and how the trainings differ from their entries.
     only_trains: t.Collection[str] = ()
     trainings: t.Sequence[Finding] = ()
     # Without a cluster, every machine only trains.
@@ -139,7 +139,7 @@ class NodeVitals(t.TypedDict):
 class NodeDiagnosis(_NodeDiagnosis, total=False):
     voter: bool
     vitals: NodeVitals
-    # Its work folders that are not saved, also if the node was not checked.
+    # The node's work folders that are not saved, also if the node was not checked.
     unsaved: list[str]
     # Its trainings survive a crash.
     under_keeper: bool

@@ -57,7 +57,7 @@ class Entry(t.NamedTuple):
     is_over: bool = False
     # A disconnected node stays so, however often it is restarted. Only a severe cause can have this.
     prevents_joining: bool = False
-    # Its advice may make the operator give up the machine, so it warns of a training that is not saved.
+    # The advice may make the operator give up the machine, so the finding warns of a training that is not saved.
     ends_machine: bool = False
 
 

@@ -89,7 +89,7 @@ class Start(t.TypedDict):
 
     entry: Entry
     former_entry: Entry | None
-    # This is None if the node has the code.
+    # The installation is None if the node has the code.
     installation: Installation | None
     placement: Placement | None
     # An iteration is under way, so the run does not wait for the trial.

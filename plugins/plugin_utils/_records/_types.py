@@ -91,7 +91,7 @@ RemainingReason = t.Literal["jobs", "held", "training", "maintenance", "skipped"
 class Remaining(t.TypedDict):
     """Why a request is not fulfilled on a node."""
 
-    reason: t.Annotated[RemainingReason, "held: a voter waits for a worker's trial; training: for an iteration"]
+    reason: t.Annotated[RemainingReason, "held: a voter waits for a worker's soak; training: for an iteration"]
     detail: str
 
 

@@ -122,7 +122,7 @@ _WAITING = (
     ),
     Step(
         lambda end: end.waits_for_trial,
-        lambda end: end.again("Run this again when the commit has had its trial", waits=True),
+        lambda end: end.again("Run this again when the commit has passed its soak", waits=True),
     ),
     Step(
         lambda end: end.busy_beyond_wait,

@@ -36,7 +36,8 @@ def left_by(run: ReportedRun, managed: t.Container[str], commit: str) -> OpenTas
     for name, obstacle in run["progress"]["remaining"].items():
         # A protection would skip the node again. Its finding UNPROTECTED has the step that helps.
         is_futile = request.traits.protects and obstacle["reason"] == "skipped"
-        if (name in managed or request.traits.renews_processes) and not is_futile and name not in shown:
+        is_in_reach = name in managed or request.traits.renews_processes
+        if is_in_reach and not is_futile and name not in shown:
             nodes.append(name)
     # Without a commit, the revision may not exist, or may be another one later.
     if not request.traits.goal or not nodes or (request.traits.updates and not commit):
@@ -78,7 +79,8 @@ def after_later_run(task: OpenTask, run: ReportedRun, checked: t.Iterable[str], 
     if later.traits.goal:
         taken.update(run.get("lasting", ()))
     has_other_commit = progress.get("commit", task["commit"]) != task["commit"]
-    is_undone = (earlier.traits.updates or earlier.traits.protects) and later.rolls_back and progress["nodes"]
+    can_be_undone = earlier.traits.updates or earlier.traits.protects
+    is_undone = can_be_undone and later.rolls_back and progress["nodes"]
     if is_undone or (earlier.traits.updates and has_other_commit):
         # The operator has turned away from the task.
         taken.update(task["nodes"])

@@ -85,6 +85,7 @@ def describe(directory: str, own_pid: int, *, forget: bool, continues: bool = Fa
             elif record["pid"] != own_pid:
                 sentences.append(f"{run} is still running (PID {record['pid']}).")
             is_obsolete = forget or now - record["started"] > _record.KEPT_SECONDS
-            if (record["pid"] == own_pid and not continues) or (is_obsolete and not is_running):
+            is_own_and_over = record["pid"] == own_pid and not continues
+            if is_own_and_over or (is_obsolete and not is_running):
                 path.unlink()
     return sentences

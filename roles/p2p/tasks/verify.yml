@@ -96,7 +96,7 @@
           ansible.builtin.include_tasks: last_look.yml
           when: p2p_judged_again.look_again | default(false)
 
-        # Otherwise the rules expire after their trial period, and everybody has access again.
+        # Otherwise the rules expire after their probation, and everybody has access again.
         - name: Make new firewall rules permanent if nobody was shut out
           ringrift.p2p.node_config:
             state: proved

@@ -59,7 +59,8 @@ def _why_unusable(seed: str, node: NodeView) -> str | None:
     # A check of today's RingRift only probes members on Tailscale, so other seeds are evaluated by their address.
     age = process_age(node.observation)
     is_starting = age is not None and age < node.view.settings["p2p_join_grace"]
-    if not node.host["tailscale_only"] or node.connected or is_starting or not responds(node.observation):
+    fails_to_join = responds(node.observation) and not (node.connected or is_starting)
+    if not (node.host["tailscale_only"] and fails_to_join):
         return None
     host = seed.rpartition(":")[0]
     if addresses.kind(host) == addresses.PUBLIC:

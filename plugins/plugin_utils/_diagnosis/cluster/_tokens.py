@@ -49,7 +49,9 @@ def _is_isolated(name: str, view: ClusterView) -> bool:
     No check can read such a node's token, and RingRift does not log a rejected heartbeat, so this is the only sign.
     """
     own, report = view.views.get(name), view.report_of(name)
-    if view.is_managed(name) or name not in view.disconnected or not (own and own["answers"] and report):
+    if view.is_managed(name) or name not in view.disconnected:
+        return False
+    if not (own and own["answers"] and report):
         return False
     is_starting = (report["uptime_seconds"] or 0.0) < view.settings["p2p_join_grace"]
     receives_heartbeats = any(peer["moved"] for peer in own["peers"].values())

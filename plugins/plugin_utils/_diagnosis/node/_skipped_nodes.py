@@ -31,7 +31,7 @@ from . import _protection
 
 # These findings are false while a node has no peer that could respond to it.
 _NEED_PEERS = (Trait.QUORUM | Trait.NO_SINGLE_LEADER).codes | {"NOT_CONNECTED", "SEEDS_UNREACHABLE", "SEED_DEAD"}
-# These also matter on a machine that only runs a declared training.
+# These findings also matter on a machine that only runs a declared training.
 _OF_TRAININGS: tuple[Code, ...] = (
     "TRAINING_LOOP",
     "MODEL_UNSAVED",

@@ -48,7 +48,9 @@ def _tracked(service: TrainingService, known: t.Sequence[Loop], now: float) -> L
     work, unit = service["work"], service["unit"]
     in_folder = next((loop for loop in known if work and loop["path"] == work["path"]), None)
     earlier = in_folder or next((loop for loop in known if unit and loop["unit"] == unit), None)
-    ran_at = now if _services.is_running(service) else _ran_at(earlier, now) if earlier else None
+    ran_at = _ran_at(earlier, now) if earlier else None
+    if _services.is_running(service):
+        ran_at = now
     loop: Loop = {
         **new_loop(),
         "unit": unit,
@@ -66,7 +68,8 @@ def _restarts(service: TrainingService, earlier: Loop | None, now: float) -> int
     """Return how often a loop has started again since its last iteration."""
     restarts, metrics_at = service["restarts"], service["work"]["metrics_at"] if service["work"] else None
     if earlier:
-        is_new = abs((service["started_at"] or 0.0) - (earlier["started_at"] or 0.0)) > 5 and service["pid"]
+        between_starts = abs((service["started_at"] or 0.0) - (earlier["started_at"] or 0.0))
+        is_new = service["pid"] and between_starts > 5
         is_waiting = service["is_active"] and not (service["pid"] or service["unit"])
         restarts = max(restarts - earlier["unit_restarts"], int(bool(is_new or is_waiting)))
     if earlier and earlier["metrics_at"] in (None, metrics_at):

@@ -105,7 +105,8 @@ def _full_volume(node: NodeView, work: WorkFolder) -> t.Iterator[Finding]:
 def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterator[Problem]:
     now, work = node.observation["time"], service["work"]
     is_running = _services.is_running(service)
-    is_in_use = is_running or is_recent(loop["ran_at"], now) or is_recent(work["game_at"] if work else None, now)
+    has_played = work is not None and is_recent(work["game_at"], now)
+    is_in_use = is_running or is_recent(loop["ran_at"], now) or has_played
     state = _state(node, service, loop)
     discard = _discard(loop) if is_in_use or state else None
     if state and discard and state.cause != "TRAINING_LOOP.switched_off":

@@ -59,7 +59,9 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
 def _overwritten_unseen(models: t.Sequence[Model], view: ClusterView, work: Work, name: str) -> t.Iterator[str]:
     """Describe each abandoned training whose model a later one has overwritten before any check saw it finished."""
     node = view.observed.get(name)
-    if node is None or node["models"] is None or work.models is None or not _features.of(node).overwrites_models:
+    if node is None or not _features.of(node).overwrites_models:
+        return
+    if node["models"] is None or work.models is None:
         return
     dates = [model["modified"] for model in models]
     copies = [date for file_name, date in work.models.items() if file_name.startswith(COPY_PREFIX)]

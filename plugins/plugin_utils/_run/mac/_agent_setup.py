@@ -18,7 +18,7 @@ from ._agent_prefix import Plist
 from ._local_agents import Agent
 from ._mac_files import Edit, plist_edit
 
-# This variable lists those that a set-up has added or extended. Those that the operator has set are left alone.
+# This variable lists the switches that a set-up has added or extended. The operator's own are left alone.
 ADDED_VARIABLE = "ORCHESTRATOR_ADDED_SWITCHES"
 _PATH = "PYTHONPATH"
 
@@ -73,7 +73,8 @@ def _included_macs(state: RunState, run_plan: RunPlan) -> list[str]:
     request = state.request
     is_paused = any(finding["code"] == "PAUSED" for finding in run_plan["before"]["findings"])
     is_setup = request.traits.sets_up and "kept_engines" in run_plan
-    if is_paused or run_plan.get("refusals") or not (is_setup or request.traits.uninstalls):
+    edits_agents = is_setup or request.traits.uninstalls
+    if is_paused or run_plan.get("refusals") or not edits_agents:
         return []
     return [name for name in state.setup["heard"] if not request.nodes or name in (state.limited_to or ())]
 

@@ -25,7 +25,7 @@ def applies(state: RunState, run_plan: RunPlan, is_final: bool) -> bool:
     """
     first_plan = state.plan if is_final else run_plan
     if is_final and "builds" in first_plan and state.may_have_second_pass:
-        # It follows the nodes, in the second pass.
+        # The Mac follows the nodes, in the second pass.
         return False
     is_task = state.request.traits.changes_mac or _requests_leader(state)
     if state.request.traits.undoes_runs:
@@ -96,7 +96,8 @@ def with_macs(run_plan: RunPlan, survey: Survey, state: RunState, limit: str) ->
         except OSError as exc:
             is_needed = request.only_repairs and name in survey.leaders and has_new_workers
             is_needed = is_needed or name in required
-            if name in request.named or state.request.traits.updates or survey.mac_move or is_needed:
+            is_requested = name in request.named or state.request.traits.updates or survey.mac_move
+            if is_requested or is_needed:
                 states[name] = _mac_plan.obstacle(
                     f"it could not be checked: {exc}", f"Correct this on {name} first: {exc}"
                 )

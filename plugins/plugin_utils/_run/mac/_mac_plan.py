@@ -255,7 +255,8 @@ class _Decision:
         if self.request.rolls_back and not self._follows_rollback(mac):
             return None
         reason = self._reason(mac)
-        if not reason and (self.request.traits.sets_up or self.request.only_repairs) and not has_moved:
+        needs_reason = self.request.traits.sets_up or self.request.only_repairs
+        if needs_reason and not (reason or has_moved):
             return None
         return self._plan(reason, mac, self._obstacle(mac) if reason else None)
 

@@ -248,7 +248,7 @@ class _Restart:
             if not self.has_stopped:
                 clauses.append("its orchestrator was not stopped")
             elif self.was_waiting and (clauses or not self._is_loaded()):
-                # Its former files would make it a second leader, so this start keeps the check.
+                # The former files would make the Mac a second leader, so this start keeps the check.
                 for agent in (*self._reloaded_watchdogs(self.edits), self.agent):
                     agent.service.reload()
                 clauses.append("its agent waits again")

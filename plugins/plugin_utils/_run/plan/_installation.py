@@ -116,7 +116,8 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         evidence = ["no repository is known for it", *evidence]
         return Decision(_findings.make("NO_ORCHESTRATOR.no_repository", name, evidence))
     is_selected = "other" in survey.repairs.repairs and name in survey.scope
-    is_due = is_selected and (survey.traits.installs or survey.traits.only_diagnoses) and inputs.installed is None
+    shows_installation = survey.traits.installs or survey.traits.only_diagnoses
+    is_due = is_selected and shows_installation and inputs.installed is None
     installation = _plan(name, settings, machine, code, survey)
     if obstacles := _obstacles(name, settings, machine, installation, code, survey):
         reasons = [line for obstacle in obstacles for line in obstacle["evidence"]]
@@ -199,7 +200,8 @@ def _obstacles(
     has_own_token = settings["cluster_token"] or survey.observations[name]["token"]["configured"]
     has_token = has_own_token or TOKEN_VARIABLE in settings["environment"] or _cluster_token.file_of(survey)
     is_in_use = any(node["token"]["configured"] and _facts.has_started(node) for node in survey.reached.values())
-    if (needs_tailscale or is_in_use) and not (has_token or survey.is_new_cluster):
+    needs_token = (needs_tailscale or is_in_use) and not survey.is_new_cluster
+    if needs_token and not has_token:
         found.append(
             _findings.make("NO_ORCHESTRATOR.token", name, ["the controller does not have the cluster's token"])
         )

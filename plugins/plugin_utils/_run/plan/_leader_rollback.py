@@ -235,7 +235,7 @@ def _disables_raft_itself(preview: ConfigResult, observation: Observation) -> bo
     rewritten = _rewritten_paths(preview)
     kept = [item for item in observation["start_mechanisms"] if item["active"] and item["location"] not in rewritten]
     if observation["orchestrator"]["base_python"] and not any(item["kind"] in _STARTERS for item in kept):
-        # Its `.env.local` has the switch. On a node of release 3.0.0, the last command runs again with its variables.
+        # The node's `.env.local` has the switch. After release 3.0.0, the last command runs again with its variables.
         return True
     units = {item["name"] for item in kept if item["kind"] == "unit"}
     files = [item for item in kept if item["kind"] in ("drop_in", "environment_file") and item["name"] in units]

@@ -31,7 +31,8 @@ def keeper_holds_jobs(observation: Observation, service_files: t.Mapping[str, st
 
 def planned_service_files(node: _desired_state.DesiredNode) -> dict[str, str] | None:
     """Return the digests of the service's files that a restart writes, or None if the service is replaced."""
-    if _changes_user(node) or (node.update_due and node.code_update and node.code_update.get("sets_environment_aside")):
+    update = node.code_update if node.update_due else None
+    if _changes_user(node) or (update and update.get("sets_environment_aside")):
         return None
     generation = (node.rewritten(node.plan) if node.files_are_current else node).generation
     contents: dict[str, bytes | None] = dict.fromkeys(generation["remove"])

@@ -139,7 +139,8 @@ def _unknown_names(
 def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[tuple[str, str]]:
     for name, value in typed.items():
         playbooks = [task for task, traits in _tasks.TASKS.items() if name in traits.settings]
-        if playbooks and playbook not in playbooks and not (_is_off(value) and str(value) != "0"):
+        is_switched_off = _is_off(value) and str(value) != "0"
+        if playbooks and playbook not in playbooks and not is_switched_off:
             yield (name, f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
 
 

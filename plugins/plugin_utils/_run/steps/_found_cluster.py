@@ -73,7 +73,7 @@ class StartLeader(_task_context.RunAction):
                 "run_id": state.setup["run"]["id"],
                 "lock": f"{os.path.expanduser(settings['p2p_lease_path'])}.mac",
                 "timeout": settings["p2p_timeout"],
-                # Its auto-deployer is already at work, and the verification shows whether it stays up.
+                # The node's auto-deployer is already at work, and the verification shows whether it stays up.
                 "stable_for": 0.0,
             }
         )

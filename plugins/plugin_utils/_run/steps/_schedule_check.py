@@ -64,7 +64,7 @@ class ScheduleCheck(_task_context.RunAction):
         if minutes:
             lines = [f"This machine checks the cluster every {minutes} minutes, while it is awake."]
             if not self._task.check_mode:
-                lines.append(f"trial    {_schedule_trial.run(controller, command)}")
+                lines.append(f"test     {_schedule_trial.run(controller, command)}")
             lines.append(f"log      {controller.home}/{_schedule.LOG}")
         if controller.is_mac:
             agent, content = _schedulers.Agent(controller), _schedule.agent(command, minutes) if minutes else b""

@@ -32,7 +32,7 @@ POLL_SECONDS = 5.0
 class _Files(t.NamedTuple):
     """The files that a training starts with."""
 
-    # This is None for a first network that has no series yet.
+    # A first network has no series yet.
     series: Series | None
     paths: dict[str, Path]
     saved_set: SavedSet

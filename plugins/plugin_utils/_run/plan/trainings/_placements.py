@@ -102,7 +102,8 @@ def _add_start(planning: Planning, training: Training, desired: Desired | None) 
         planning.add_line(name, f"a training uses one GPU, so {gpus['total'] - 1} on {node} will be idle")
     planning.plan["effects"].append(f"run {name} on {node} at once" if holder and at_once else f"run {name} on {node}")
     # While the run waits for an iteration, `next` names the node that trains.
-    if not (waits_for_room or (is_handed_over and training.is_running and not at_once)):
+    waits_for_iteration = is_handed_over and training.is_running and not at_once
+    if not (waits_for_room or waits_for_iteration):
         planning.add_remaining(node, "failed", f"{name} has not started yet")
     if desired is None or waits_for_room:
         return

@@ -50,7 +50,8 @@ def _plan_schedule(planning: Planning, trainings: list[Training]) -> None:
     """Schedule the check that saves the trainings, unless the operator has one or has declined it."""
     is_starting = any(task in ("start", "move") for task in planning.plan["tasks"].values())
     has_training = any(training.is_running for training in trainings) or (is_starting and planning.plan["effects"])
-    if planning.saved.lacks_schedule and planning.may_place and planning.survey.traits.installs and has_training:
+    may_schedule = planning.may_place and planning.survey.traits.installs
+    if planning.saved.lacks_schedule and may_schedule and has_training:
         minutes = planning.survey.settings["p2p_check_interval"] / 60
         planning.plan["schedules"] = True
         planning.plan["effects"].append("schedule the check")

@@ -122,7 +122,7 @@ class Training(t.NamedTuple):
     @property
     def is_corrected(self) -> bool:
         """Return whether the training begins anew, because its source has changed before its first iteration."""
-        # He may reuse the file's name for another training while this one runs.
+        # The operator may reuse the file's name for another training while this one runs.
         is_meant = self._is_entry_edited or not self.is_running
         return is_meant and self._has_other_content and not self.has_iterated
 
