@@ -106,6 +106,10 @@ def survey(folder: Path) -> Survey:
             gone += [] if not loop or _has_default(loop, text) else [f"default of the loop {text}"]
         elif re.fullmatch(r"--[\w-]+", text):
             gone += [] if text in loop_options else [f"option of the loop {text}"]
+        elif text == layout.EVALUATION_FILES:
+            # The loop's source has a field of an f-string in place of each star.
+            pattern = r"\{[^}]+\}".join(map(re.escape, text.split("*")))
+            gone += [] if not loop or re.search(pattern, loop) else [f"file {text}"]
         elif not ((folder / text).exists() if is_code else text.rpartition("/")[2] in everything):
             gone.append(f"file {text}")
     entry_points = (text for name, text in files.items() if name in (layout.SCRIPT, "scripts/p2p/entrypoint.py"))

@@ -93,6 +93,20 @@ def results(finished: int | None, summary: metrics.Summary | None) -> Results:
     }
 
 
+def describe_results(results: Results) -> str:
+    """Return a text such as `rating 1623, last promotion in iteration 9, 41 h of training`."""
+    parts = []
+    if results["rating"] is not None:
+        parts.append(f"rating {results['rating']:.0f}")
+    if results["promoted_in"] is not None:
+        parts.append(f"last promotion in iteration {results['promoted_in']}")
+    elif results["promotions"] == 0:
+        parts.append("no promotion")
+    if (hours := results["hours"]) is not None:
+        parts.append(f"{round(hours, 1 if hours < 10 else 0):g} h of training")
+    return ", ".join(parts)
+
+
 def stage_of(work: WorkFolder) -> str | None:
     """Return what a running loop does at the moment."""
     return _STAGES.get(work["stage"] or "", work["stage"])

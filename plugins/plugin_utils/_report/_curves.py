@@ -65,7 +65,7 @@ def of(snapshot: ClusterSnapshot, saved: t.Sequence[SavedMetrics], now: float) -
             trainings.append(Training(title, figures, "The curve follows once an iteration is saved.", None))
     for series in others:
         results = _progress.results(series.rows[-1].iteration, metrics.summarize(series.rows))
-        title, figures = _progress_text.title(series.name, series.node), _progress_text.describe_results(results)
+        title, figures = _progress_text.title(series.name, series.node), _progress.describe_results(results)
         figures = "; ".join(filter(None, ["not seen running", figures]))
         trainings.append(Training(_text.one_line(title), figures, _describe_copy(series), curve(series.rows)))
     return trainings

@@ -145,6 +145,7 @@ def _rendered(name: str, report: Report, saved: t.Sequence[SavedMetrics] = ()) -
         quorum_status=_snapshot.quorum_status,
         next_step=_next_step.next_step(report),
         pictures=snapshots,
+        has_cluster=_snapshot.has_cluster(report["after"]),
         counts=_console.counts,
         gpus={title: _gpus.describe(_gpus.count(snapshot)) for title, snapshot in snapshots.items()},
         protection=_protection.lines(after),

@@ -258,7 +258,8 @@ def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False, in
         actions = [f"{action} {_text.compact_names(names)}" for action, names in wave_actions(plan, wave).items()]
         waves.append(f"{f'wave {number}':<8} {'; '.join(actions)}")
     summary += _console.shortened(waves, "waves")
-    summary.append(f"quorum   {describe_tolerance(plan)}")
+    if plan["voters"]["count"]:
+        summary.append(f"quorum   {describe_tolerance(plan)}")
     if assurance := _job_text.assurance(plan["training_risk"]):
         summary.append(f"jobs     {assurance}")
     summary += _job_lines(plan) + models

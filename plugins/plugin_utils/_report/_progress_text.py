@@ -6,7 +6,7 @@
 import time
 
 from .._base import _text
-from .._facts._progress import LoopProgress, Results
+from .._facts._progress import LoopProgress, describe_results
 from .._records._types import ClusterSnapshot
 
 HOUR, DAY = 3600.0, 86400.0
@@ -36,20 +36,6 @@ def describe(loop: LoopProgress, now: float) -> str:
     """Return a loop's figures, without those that are unknown."""
     end = _end(loop["ends_at"], now) if loop["ends_at"] else ""
     return "; ".join(filter(None, [_position(loop), describe_results(loop), end]))
-
-
-def describe_results(results: Results) -> str:
-    """Return a text such as `rating 1623, last promotion in iteration 9, 41 h of training`."""
-    parts = []
-    if results["rating"] is not None:
-        parts.append(f"rating {results['rating']:.0f}")
-    if results["promoted_in"] is not None:
-        parts.append(f"last promotion in iteration {results['promoted_in']}")
-    elif results["promotions"] == 0:
-        parts.append("no promotion")
-    if (hours := results["hours"]) is not None:
-        parts.append(f"{round(hours, 1 if hours < 10 else 0):g} h of training")
-    return ", ".join(parts)
 
 
 def _position(loop: LoopProgress) -> str:

@@ -47,7 +47,7 @@ def test_a_training_starts_survives_and_finishes(scene):
     scene.cluster.sleep(900)
     network = scene.archive / f"{scene.first}/lane-1/continue/models/best.pth"
     message = scene.check().chat
-    assert "lane has finished its 3 iterations" in message
+    assert "lane has finished its 3 iterations (last promotion in iteration 3)" in message
     assert str(network) in message
     assert "the next `stabilize` gives it self-play again" in message
     scene.cluster.sleep(900)

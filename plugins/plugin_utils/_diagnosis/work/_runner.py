@@ -9,7 +9,7 @@ from ....module_utils._observation.schema import DeclaredTraining, TrainingServi
 from ....module_utils._ringrift import layout
 from ....module_utils._training import records, runner
 from ....module_utils._training.records import FailureKind
-from ..._facts import _phases, _services
+from ..._facts import _phases, _progress, _services
 from ..._findings._advice import ObstacleName
 from ..._findings._catalogue import Cause
 
@@ -60,6 +60,8 @@ def _finished(service: TrainingService, declared: DeclaredTraining, only_trains:
     if work is None or not work["is_saved"]:
         return None
     text = f"has finished its {declared['entry']['iterations']} iterations"
+    if result := _progress.describe_results(_progress.results(work["finished"], work["summary"])):
+        text += f" ({result})"
     text += f". Its network is saved as {work['saved_set']}/{layout.BEST_NETWORK}"
     return Problem("TRAINING_LOOP.finished", text, "machine_is_free" if only_trains else "gpu_is_free")
 

@@ -120,7 +120,7 @@ def test_a_torn_row_hides_no_figure(tmp_path):
 
 @pytest.mark.parametrize(("some_rows", "text"), [(TEN[:1], "no promotion"), (TEN[5:], None)])
 def test_promotions_before_the_first_row_are_not_denied(some_rows, text):
-    line = _progress_text.describe_results(_progress.results(1, metrics.summarize(parsed(some_rows))))
+    line = _progress.describe_results(_progress.results(1, metrics.summarize(parsed(some_rows))))
     assert [part for part in line.split(", ") if "promotion" in part] == ([text] if text else [])
 
 
