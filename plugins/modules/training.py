@@ -82,6 +82,15 @@ service:
   description: The node's declared training after the step, as M(ringrift.p2p.node_info) reports it.
   returned: success
   type: dict
+done:
+  description: What the installation has changed, and what it could not test or use.
+  returned: for the step V(install), if it has changed anything
+  type: list
+  elements: str
+cause:
+  description: Why the installation has failed, such as V(network). It selects the advice.
+  returned: for the step V(install), on failure
+  type: str
 keeps_folder:
   description: Whether the node's work folder continues the saved metrics.
   returned: for the step V(prepare)

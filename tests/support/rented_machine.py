@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An empty machine with an origin and a package index. Git and uv are real, and the packages are made up."""
 
+import base64
+import hashlib
 import os
 import platform
 import subprocess
@@ -53,7 +55,9 @@ def package_files(name, version, source="", requires=()):
         f"{name}-{version}.dist-info/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     }
     record = f"{name}-{version}.dist-info/RECORD"
-    return {**files, record: "".join(f"{path},,\n" for path in (*files, record))}
+    digests = {path: base64.urlsafe_b64encode(hashlib.sha256(text.encode()).digest()) for path, text in files.items()}
+    lines = [f"{path},sha256={digest.decode().rstrip('=')},\n" for path, digest in digests.items()]
+    return {**files, record: "".join([*lines, f"{record},,\n"])}
 
 
 def write_files(folder, files):

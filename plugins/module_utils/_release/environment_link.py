@@ -19,7 +19,8 @@ import typing as t
 
 from .._node import command, files, procfs
 from .._node.privileges import acting_as
-from .layout import BASE_PYTHON, ENVIRONMENT, ORIGINAL, REQUIREMENTS, STORE
+from . import package_cache
+from .layout import BASE_PYTHON, CACHE, ENVIRONMENT, ORIGINAL, REQUIREMENTS, STORE
 
 _NAME = re.compile(r"[0-9a-f]{12}")
 
@@ -77,10 +78,23 @@ def delete_unused(folder: str, needed: t.Collection[str]) -> None:
                     # An interruption must not leave a part that looks finished.
                     (path / BASE_PYTHON).unlink(missing_ok=True)
                     shutil.rmtree(path, ignore_errors=True)
-        # uv's cache has a hard link to each installed file, and downloads a package again if it is missing.
-        for metadata in list(store.glob("cache/archive-v*/*/*.dist-info/METADATA")):
-            if metadata.stat().st_nlink == 1:
-                shutil.rmtree(metadata.parents[1], ignore_errors=True)
+    with contextlib.suppress(OSError):
+        _clean_caches(store)
+
+
+def _clean_caches(store: pathlib.Path) -> None:
+    """Free the disk of the deleted environments, to whose files a cache has hard links. Raises OSError."""
+    actor = files.actor_at(str(store))
+    with contextlib.ExitStack() as locks:
+        with acting_as(actor):
+            stores = package_cache.stores_of_node(store)
+            # A build in any of the stores has packages in the cache that are not in its environment yet.
+            for other in stores:
+                locks.enter_context(_unless_locked(other / "lock"))
+            unused = {other: package_cache.unused_packages(other / CACHE, stores) for other in stores}
+        for other, packages in unused.items():
+            if packages:
+                package_cache.clean(other, packages, actor)
 
 
 @contextlib.contextmanager

@@ -18,6 +18,8 @@ ORIGINAL = f"{STORE}/original"
 REQUIREMENTS, BASE_PYTHON = "ringrift-p2p-requirements.txt", "ringrift-p2p-base.txt"
 # This file among an environment's packages leads to the machine's own PyTorch.
 MACHINE_PYTORCH = "machine-pytorch.pth"
+# This folder in a store is the cache of uv.
+CACHE = "cache"
 UV_VERSION = "0.14.1"
 UV_PROGRAM = f"uv-{UV_VERSION}"
 # This file in `.git` has the credential of the operator's URL, which updates need too.

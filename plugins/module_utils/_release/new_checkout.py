@@ -25,7 +25,7 @@ from .._ringrift.layout import LOCAL_DOTENV, SCRIPT
 from . import new_environment, pythons
 from .layout import BASE_PYTHON, CREDENTIALS, ENVIRONMENT, REQUIREMENTS, STORE, UNFINISHED, ReleaseError
 from .new_folder import describe_unknown_files, unknown_files
-from .new_programs import FailureCause, InstallationError, Programs, cause_of, locked
+from .new_programs import FailureCause, InstallationError, Programs, cause_of, inherited_variables, locked
 from .repository import Repository
 
 GIT_TIMEOUT = 1800.0
@@ -150,7 +150,8 @@ def _get_code(installation: Installation, credential: str | None, lock: int) -> 
     tree = root if (root / ".git").exists() else clone
     own_ssh = os.environ.get("GIT_SSH_COMMAND") or command.run(["git", "config", "core.sshCommand"], 60, "/").output
     ssh = f"{own_ssh.strip() or 'ssh'} -o BatchMode=yes -o StrictHostKeyChecking=accept-new"
-    programs = Programs(lock, {"GIT_SSH_COMMAND": ssh, "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"})
+    variables = {"GIT_SSH_COMMAND": ssh, "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"}
+    programs = Programs(lock, {**inherited_variables(), **variables})
     stored = _store_credential(root / UNFINISHED / CREDENTIALS, url, credential) if credential else None
     # The empty value keeps the user's own helpers from storing the credential, too.
     options = ["-c", "credential.helper=", "-c", f"credential.helper={_helper(stored)}"] if stored else []

@@ -3,14 +3,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds a virtual environment with uv, and proves that it can train. `build` runs as the user who will own it.
 
-The environments of a checkout are in one folder, the *store*, with uv, its cache and the Pythons that it has brought.
+The environments of a checkout are in one folder, the *store*, with uv and the Pythons that it has brought.
 Each is built at its final path, which is named after its inputs, and is never changed once it is finished.
 """
 
 from __future__ import annotations
 
+import base64
+import csv
 import hashlib
 import json
+import os
 import pathlib
 import platform
 import posixpath
@@ -18,7 +21,7 @@ import re
 import shutil
 import typing as t
 
-from .._node import command
+from .._node import command, secrets
 from .._node.changes import Change
 from .._node.files import Files
 from .._starts.shell_parser import ReadFile
@@ -71,11 +74,14 @@ class Environment(t.NamedTuple):
     path: pathlib.Path
     # A job has kept the test away from the GPU.
     is_gpu_untested: bool = False
+    # Each source of packages that has not worked, with its error.
+    skipped_sources: t.Sequence[str] = ()
 
     def notes(self) -> list[Change]:
         """Return what a report has to add about it."""
-        note = Change("tested the environment on the CPU only: the GPU is untested, because a job holds it")
-        return [note] if self.is_gpu_untested else []
+        untested = Change("tested the environment on the CPU only: the GPU is untested, because a job holds it")
+        skipped = [Change(f"skipped the package source {source}") for source in self.skipped_sources]
+        return [untested, *skipped] if self.is_gpu_untested else skipped
 
 
 def read_packages(names: t.Iterable[str], read_file: ReadFile, folder: str) -> Packages:
@@ -144,14 +150,57 @@ def build(store: pathlib.Path, recipe: Recipe) -> Environment:
         # /tmp may be too small.
         shutil.rmtree(store / "tmp", ignore_errors=True)
         (store / "tmp").mkdir()
-        settings = pip_settings.read()
-        programs = Programs(lock, {**uv.variables(store, settings), "TMPDIR": str(store / "tmp")})
-        device = _Builder(path, recipe, base, settings, programs).build()
+        stated = pip_settings.read()
+        dead = uv.dead_sources(stated)
+        skipped = [secrets.mask_text(f"{stated.describe(source)}: {error}") for source, error in dead.items()]
+        settings = stated.without(dead)
+        variables = {**uv.variables(store, settings), "TMPDIR": str(store / "tmp")}
+        try:
+            device = _Builder(path, recipe, base, settings, Programs(lock, variables)).build()
+        except InstallationError as exc:
+            raise _with_skipped(exc, skipped, has_main_index=settings.indexes[:1] == stated.indexes[:1]) from None
         # A power cut must not leave empty files in a finished environment.
         command.run(["sync", "--file-system", str(store)], LONG_TIMEOUT)
         _write_lines(path / f"{BASE_PYTHON}.new", [base["path"] if base else str((path / "bin/python").resolve())])
         (path / f"{BASE_PYTHON}.new").replace(path / BASE_PYTHON)
-    return Environment(path, recipe.gpus["are_needed"] and device != "cuda")
+    return Environment(path, recipe.gpus["are_needed"] and device != "cuda", skipped)
+
+
+def _with_sources(error: InstallationError, settings: pip_settings.PipSettings) -> InstallationError:
+    """Return the error of a download with its source. An index may keep its files on another host."""
+    hosts = {source: pip_settings.public_url(source).split("/")[2] for source in settings.sources}
+    remote = [source for source, host in hosts.items() if host]
+    named = [source for source in remote if f"{hosts[source]}/" in str(error)]
+    sources = " or ".join(map(settings.describe, named or (remote if error.cause == "network" else [])))
+    return InstallationError(error.cause, f"{error}. The source is {sources}") if sources else error
+
+
+def _with_skipped(error: InstallationError, skipped: t.Sequence[str], has_main_index: bool) -> InstallationError:
+    """Return an error with the skipped sources, if they may have had what is missing."""
+    if not skipped or error.cause not in ("network", "packages"):
+        return error
+    cause = error.cause if has_main_index else "network"
+    return InstallationError(cause, f"{error}. These sources do not work, and were skipped: {'; '.join(skipped)}")
+
+
+def _has_damaged_files(environment: pathlib.Path) -> bool:
+    """Return whether any installed file differs from its wheel, or has no checksum that shows otherwise."""
+    for record in environment.glob("lib/*/site-packages/*.dist-info/RECORD"):
+        rows = csv.reader(record.read_text(encoding="utf-8", errors="replace").replace("\0", "").splitlines())
+        checksums = {record.parents[1] / row[0]: row[1] for row in rows if len(row) > 1}
+        files = (path for path in checksums if path.parent != record.parent and path.suffix != ".pyc")
+        if not checksums or any(os.path.isfile(path) and _checksum(path) != checksums[path] for path in files):
+            return True
+    return False
+
+
+def _checksum(path: pathlib.Path) -> str:
+    """Return a file's checksum as a wheel lists it."""
+    digest = hashlib.sha256()
+    with path.open("rb") as stream:
+        while block := stream.read(1024 * 1024):
+            digest.update(block)
+    return f"sha256={base64.urlsafe_b64encode(digest.digest()).decode().rstrip('=')}"
 
 
 def hide_link(repository: Repository) -> None:
@@ -175,9 +224,10 @@ class _Builder(t.NamedTuple):
 
     def build(self) -> str:
         """Fill the folder, and return the device that has passed the test."""
-        if any(self.path.glob("lib/*/site-packages/*.dist-info/RECORD")):
-            # An earlier attempt shares its files with the cache, and may have failed because they are damaged.
-            shutil.rmtree(self.path.parent / "cache", ignore_errors=True)
+        if _has_damaged_files(self.path):
+            # An earlier attempt shares its files with the cache.
+            cleaning = [uv.provide(self.path.parent, self.settings), "cache", "clean", "--no-config"]
+            self.programs.run(cleaning, "other", "uv can't empty its damaged cache", LONG_TIMEOUT)
         if not self.recipe.packages.requirements:
             return self._with_machines_packages()
         if not (self.base and self.base["torch_folder"]):
@@ -247,7 +297,16 @@ class _Builder(t.NamedTuple):
                 if exc.cause == "disk":
                     raise
                 raise InstallationError("python", f"{exc}. Install one with `{pythons.INSTALL_COMMAND}`") from None
-        creation = [program, "venv", "--no-project", "--no-python-downloads", *options, "--python", *python]
+        creation = [
+            program,
+            "venv",
+            "--no-config",
+            "--no-project",
+            "--no-python-downloads",
+            *options,
+            "--python",
+            *python,
+        ]
         self.programs.run([*creation, str(self.path)], "python", "the environment can't be created", _TIMEOUT)
         (packages,) = self.path.glob("lib/python*/site-packages")
         module = environment_programs.REAL_PATH_MODULE
@@ -260,8 +319,11 @@ class _Builder(t.NamedTuple):
         _write_lines(self.path / _CONSTRAINTS, [*packages.constraints, *pins])
         files = ["--requirements", str(self.path / REQUIREMENTS), "--constraints", str(self.path / _CONSTRAINTS)]
         argv = [uv.provide(self.path.parent, self.settings), "pip", "install", "--python", str(self.path), *files]
-        argv += [*options, *([] if self.settings.indexes else ["--no-index"])]
-        self.programs.run(argv, "packages", "uv can't install the requirements", LONG_TIMEOUT)
+        argv += ["--no-config", *options, *([] if self.settings.indexes else ["--no-index"])]
+        try:
+            self.programs.run(argv, "packages", "uv can't install the requirements", LONG_TIMEOUT)
+        except InstallationError as exc:
+            raise _with_sources(exc, self.settings) from None
 
     def _test(self) -> str:
         gpus = self.recipe.gpus
@@ -273,7 +335,7 @@ class _Builder(t.NamedTuple):
         """Return the last line that a program prints."""
         argv = [str(self.path / "bin/python"), "-c", program, *arguments]
         own = self.recipe.training_variables
-        programs = self.programs if own is None else Programs(self.programs.lock, own, inherits_variables=False)
+        programs = self.programs if own is None else Programs(self.programs.lock, own)
         return programs.run(argv, "pytorch", problem, _TIMEOUT).rpartition("\n")[2]
 
 

@@ -27,7 +27,7 @@ _CAUSES: tuple[tuple[FailureCause, str], ...] = (
     (
         "network",
         r"Could not resolve host|Failed to connect|Connection (refused|reset|timed out)|Network is unreachable|"
-        r"No route to host|error sending request|network timeout|operation timed out",
+        r"No route to host|error sending request|network timeout|operation timed out|HTTP status server error",
     ),
 )
 
@@ -61,17 +61,20 @@ def locked(folder: pathlib.Path) -> t.Iterator[int]:
         yield lock.fileno()
 
 
+def inherited_variables() -> dict[str, str]:
+    """Return this process's variables, without those that would break another Python."""
+    return {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}
+
+
 class Programs(t.NamedTuple):
     """The programs inherit the installation's lock, so one that survives an interrupted run still holds it."""
 
     lock: int
+    # The programs get no other variables.
     variables: t.Mapping[str, str]
-    inherits_variables: bool = True
 
     def run(self, argv: t.Sequence[str], cause: FailureCause, problem: str, timeout: float, folder: str = "/") -> str:
         """Return the output of a program. Raises InstallationError, with `cause` unless the output shows another."""
-        usual = os.environ if self.inherits_variables else {}
-        inherited = {name: value for name, value in usual.items() if not name.startswith("PYTHON")}
         try:
             result = subprocess.run(
                 argv,
@@ -80,7 +83,7 @@ class Programs(t.NamedTuple):
                 timeout=timeout,
                 check=False,
                 cwd=folder,
-                env={**inherited, **self.variables, "LANGUAGE": "en"},
+                env={**self.variables, "LANGUAGE": "en"},
                 pass_fds=[self.lock],
                 encoding="utf-8",
                 errors="replace",

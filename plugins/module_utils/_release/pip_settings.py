@@ -6,11 +6,13 @@
 from __future__ import annotations
 
 import configparser
+import contextlib
+import math
 import os
 import re
 import typing as t
 
-from .new_programs import InstallationError
+from .new_programs import LONG_TIMEOUT, InstallationError
 
 DEFAULT_INDEX = "https://pypi.org/simple"
 
@@ -25,33 +27,89 @@ class PipSettings(t.NamedTuple):
     certificates: str
     client_certificate: str
     proxy: str
+    # The seconds without data after which a download fails, or None if nothing sets them.
+    timeout: int | None
+    # The file or the variable that has set each source.
+    origins: dict[str, str]
+
+    @property
+    def sources(self) -> list[str]:
+        """Return the indexes, and then the pages and folders with links."""
+        return [*self.indexes, *self.find_links]
+
+    def describe(self, source: str) -> str:
+        """Return a source without its password, and where it is set."""
+        return f"{public_url(source)} ({self.origins[source]})"
+
+    def without(self, sources: t.Container[str]) -> PipSettings:
+        """Return the settings without these sources."""
+        indexes, links = ([url for url in urls if url not in sources] for urls in (self.indexes, self.find_links))
+        return self._replace(indexes=indexes, find_links=links)
+
+
+class _Setting(t.NamedTuple):
+    value: str
+    origin: str
+
+
+def public_url(url: str) -> str:
+    """Return a URL without its credential."""
+    return re.sub(r"(?<=://)[^/]*@", "", url, count=1)
 
 
 def read() -> PipSettings:
     """Return the settings of `pip install` for the current user. Raises InstallationError."""
-    parser, named = configparser.RawConfigParser(strict=False), os.environ.get("PIP_CONFIG_FILE", "")
-    folders = [*os.environ.get("XDG_CONFIG_DIRS", "/etc/xdg").split(":")]
-    paths = [*(f"{folder}/pip/pip.conf" for folder in folders), "/etc/pip.conf"]
-    own = ["~/.pip/pip.conf", f"{os.environ.get('XDG_CONFIG_HOME') or '~/.config'}/pip/pip.conf"]
-    paths += [named] if os.path.exists(named) else map(os.path.expanduser, own)
-    try:
-        parser.read([] if named == os.devnull else paths, encoding="utf-8")
-    except configparser.Error as exc:
-        # The error's own text quotes the line, which may have a password.
-        raise InstallationError("other", f"pip's settings in {getattr(exc, 'source', 'pip.conf')} are invalid") from exc
-    pairs = [pair for section in ("global", "install") if section in parser for pair in parser[section].items()]
-    pairs += [(name[len("PIP_") :], value) for name, value in os.environ.items() if name.startswith("PIP_") and value]
-    values = {name.lower().replace("_", "-"): value.strip() for name, value in pairs}
-    indexes = [values.get("index-url") or DEFAULT_INDEX, *values.get("extra-index-url", "").split()]
+    settings = {"index-url": _Setting(DEFAULT_INDEX, "pip's default")}
+    for name, setting in _stated_settings():
+        key = name.lower().replace("_", "-")
+        if setting.value or key != "index-url":
+            settings["timeout" if key == "default-timeout" else key] = setting
+    values = {name: setting.value for name, setting in settings.items()}
+    sources = {name: _existing(values.get(name, "").split()) for name in ("index-url", "extra-index-url", "find-links")}
     has_index = values.get("no-index", "").lower() not in ("1", "y", "yes", "t", "true", "on")
     return PipSettings(
-        _existing(indexes) if has_index else [],
-        _existing(values.get("find-links", "").split()),
+        [*sources["index-url"], *sources["extra-index-url"]] if has_index else [],
+        sources["find-links"],
         values.get("trusted-host", "").split(),
         os.path.expanduser(values.get("cert") or os.environ.get("REQUESTS_CA_BUNDLE", "")),
         os.path.expanduser(values.get("client-cert", "")),
         values.get("proxy", ""),
+        _seconds(values.get("timeout", "")),
+        {url: settings[name].origin for name, urls in sources.items() for url in urls},
     )
+
+
+def _stated_settings() -> t.Iterator[tuple[str, _Setting]]:
+    """Yield the settings in pip's files and variables. A later one overrides an earlier one."""
+    named, folders = os.environ.get("PIP_CONFIG_FILE", ""), os.environ.get("XDG_CONFIG_DIRS", "/etc/xdg").split(":")
+    paths = [*(f"{folder}/pip/pip.conf" for folder in folders), "/etc/pip.conf"]
+    own = ["~/.pip/pip.conf", f"{os.environ.get('XDG_CONFIG_HOME') or '~/.config'}/pip/pip.conf"]
+    paths += [named] if os.path.exists(named) else map(os.path.expanduser, own)
+    parsers = {} if named == os.devnull else {path: _parsed(path) for path in paths}
+    for section in ("global", "install"):
+        for path, parser in parsers.items():
+            for name, value in parser[section].items() if section in parser else ():
+                yield name, _Setting(value.strip(), f"set in {path}")
+    for name, value in os.environ.items():
+        if name.startswith("PIP_") and value:
+            yield name.removeprefix("PIP_"), _Setting(value.strip(), f"set by {name}")
+
+
+def _parsed(path: str) -> configparser.RawConfigParser:
+    parser = configparser.RawConfigParser(strict=False)
+    try:
+        parser.read(path, encoding="utf-8")
+    except configparser.Error as exc:
+        # The error's own text quotes the line, which may have a password.
+        raise InstallationError("other", f"pip's settings in {path} are invalid") from exc
+    return parser
+
+
+def _seconds(text: str) -> int | None:
+    """Return a timeout in the whole seconds that uv needs."""
+    with contextlib.suppress(OverflowError, ValueError):
+        return min(max(1, math.ceil(float(text))), int(LONG_TIMEOUT))
+    return None
 
 
 def _existing(locations: t.Iterable[str]) -> list[str]:

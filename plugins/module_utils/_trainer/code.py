@@ -55,7 +55,8 @@ def install(entry: Entry, installation: Installation, credential: str | None, ow
     if "msg" in result:
         result["msg"] = secrets.scrub(result["msg"], variables.secret_values(image, own))
     if not result.get("failed") and not os.path.isfile(f"{installation['folder']}/{layout.TRAINING_LOOP}"):
-        return {"failed": True, "msg": f"the commit {installation['revision'][:12]} has no {layout.TRAINING_LOOP}"}
+        message = f"the commit {installation['revision'][:12]} has no {layout.TRAINING_LOOP}"
+        return {**result, "failed": True, "msg": message, "cause": "revision"}
     return result
 
 

@@ -60,6 +60,8 @@ class TrainingResult(TaskResult, total=False):
 
     service: object
     keeps_folder: bool
+    # Why an installation has failed.
+    cause: FailureCause
     # The state with which the runner begins on a new machine.
     state: State
     # The step has done all that the following ones need.

@@ -60,7 +60,8 @@ def replacements(cluster):
 
     def install(entry, installation, _credential, _variables):
         if cluster.current.name in loops.offline:
-            return {"failed": True, "msg": "git can't check out the commit: Could not resolve host", "cause": "network"}
+            failure = {"msg": "git can't check out the commit: Could not resolve host", "cause": "network"}
+            return {"failed": True, **failure, "done": [f"left an unfinished installation in {installation['root']}"]}
         os.makedirs(installation["folder"], exist_ok=True)
         WorkFolder(pathlib.Path(entry["base"], STORE, "simulated")).write({BASE_PYTHON: PYTHON})
         return {}

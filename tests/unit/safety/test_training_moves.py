@@ -47,6 +47,14 @@ def test_the_former_machine_keeps_its_iteration_if_the_new_one_fails(started, fa
     assert started.sets() == {f"{started.first}/lane-1": 4}
 
 
+def test_a_failed_installation_reports_its_change_and_gets_the_advice_for_its_cause(started):
+    started.cluster.loops.offline.add(started.second)
+    started.declare(started.second)
+    run = started.play(status="failed")
+    assert "Check its network, DNS and proxy" in run.report["next"]["why"]
+    assert f"left an unfinished installation in {BASE}/" in " ".join(run.report["changes"][started.second])
+
+
 def test_a_waiting_move_has_passed_its_trial_and_next_names_the_machine_that_trains(started):
     started.declare(started.second)
     run = started.play(status="unfinished")

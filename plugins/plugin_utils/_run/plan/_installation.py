@@ -80,6 +80,11 @@ def split_credential(url: str) -> tuple[str, str | None]:
     return (f"{match[1]}{match[3]}", match[2]) if match else (url, None)
 
 
+def cause_of_failure(cause: FailureCause) -> _catalogue.Cause:
+    """Return the cause in the catalogue that has the advice for a failed installation."""
+    return _FAILURES.get(cause, "NO_ORCHESTRATOR.unfinished")
+
+
 def unused_revision(survey: Survey) -> list[str]:
     """Return an error if the operator has typed a revision for a repair that gives no node any code."""
     revision = survey.inputs.request.revision
@@ -97,7 +102,7 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
     observation, inputs = survey.observations[name], survey.inputs
     machine, result = observation["orchestrator"]["empty_machine"], (inputs.installed or {}).get(name, {})
     if result.get("failed") or result.get("unreachable"):
-        cause = _FAILURES.get(result.get("cause", "other"), "NO_ORCHESTRATOR.unfinished")
+        cause = cause_of_failure(result.get("cause", "other"))
         return Decision(
             _findings.make(cause, name, [result["msg"] if "cause" in result else _changes.failure_reason(result)])
         )

@@ -18,7 +18,7 @@ from .._state import RunState
 from ..calls._node_action import display, module_caller
 from ..plan import _installation
 from ..work import _training_start, _training_stop
-from ..work._training_node import FAILURES, TrainingNode
+from ..work._training_node import FAILURES, TrainingFailed, TrainingNode
 
 
 class _TrainingStep(ActionBase):
@@ -43,6 +43,8 @@ class _TrainingStep(ActionBase):
             result = self.work(node, state, variables)
         except FAILURES as error:
             result = {"failed": True, "msg": f"the training {self.entry(node, state)['name']}: {error}"}
+            if isinstance(error, TrainingFailed) and error.cause:
+                result["cause"] = error.cause
         return with_kinds({**result, "changed": bool(node.done), "done": node.done})
 
 

@@ -199,6 +199,7 @@ class WriteReport(_task_context.ControllerAction):
             if run["lasting"] and _report_files.commit_of(run):
                 _set_undo(run, _fulfilment.earlier_runs(state, run, _past_runs(state, run)))
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
+            run["required_step"] = run["required_step"] or _training_turn.required_step(state)
             if "progress" in run and not (run["required_step"] or run["other_run"]):
                 packages = _update_check.packages_step(judgement)
                 run["required_step"] = packages or _mac_outcome.next_step(state, run["progress"])

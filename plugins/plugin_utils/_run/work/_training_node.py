@@ -9,6 +9,7 @@ import typing as t
 
 from ....module_utils._node.changes import Change
 from ....module_utils._observation.schema import DeclaredTraining, TrainingService, WorkFolder
+from ....module_utils._release.new_programs import FailureCause
 from ....module_utils._training.records import Entry, State
 from ..._base import _changes
 from ..._base._task_results import TrainingResult
@@ -20,7 +21,11 @@ from ._model_transfer import TransferFailed
 
 
 class TrainingFailed(Exception):
-    """A step has failed. The argument says why."""
+    """A step has failed. The message says why, and the cause of a failed installation selects the advice."""
+
+    def __init__(self, message: str, cause: FailureCause | None = None) -> None:
+        super().__init__(message)
+        self.cause = cause
 
 
 FAILURES = (TrainingFailed, TransferFailed, OSError)
@@ -52,9 +57,13 @@ class TrainingNode:
         self.done: list[Change] = []
 
     def call(self, step: str, entry: Entry, **arguments: object) -> TrainingResult:
-        """Do a step of the module."""
+        """Do a step of the module, and record its changes."""
         given = {name: value for name, value in arguments.items() if value is not None}
         result = t.cast(TrainingResult, self._call("training", {"step": step, "entry": entry, **given}, False))
+        self.done += map(Change, result.get("done") or ())
+        if "cause" in result:
+            # Git's errors about SSH would pass for the controller's own.
+            raise TrainingFailed(result["msg"], result["cause"])
         if result.get("failed") or result.get("unreachable"):
             raise TrainingFailed(_changes.failure_reason(result))
         return result

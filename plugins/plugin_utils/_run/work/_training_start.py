@@ -48,6 +48,7 @@ def install(node: TrainingNode, start: Start, credential: str | None) -> State:
         arguments = {"installation": installation, "credential": credential, "variables": node.variables}
         node.call("install", {**entry, "version": version}, **arguments)
 
+    cause = None
     has_other_code = fallback is not None and fallback["version"]["code"] != entry["version"]["code"]
     try:
         if start["installation"]:
@@ -55,13 +56,14 @@ def install(node: TrainingNode, start: Start, credential: str | None) -> State:
     except TrainingFailed as error:
         if not has_other_code:
             raise
+        cause = error.cause
         state.update({"rejected": entry["version"], "rejection": f"its installation has failed: {error}"})
     try:
         if fallback and has_other_code:
             install_version(fallback["version"], fallback["installation"])
     except TrainingFailed as error:
         if state["rejected"]:
-            raise TrainingFailed(state["rejection"]) from error
+            raise TrainingFailed(state["rejection"], cause) from error
         return state
     return {**state, "trusted": fallback["version"] if fallback else None}
 

@@ -5,9 +5,11 @@
 
 import typing as t
 
-from ..._base import _changes
+from ..._base import _changes, _command
+from ..._findings._catalogue import CAUSES
 from ..._records._training_types import TrainingWork
 from .._state import TRAINING_STEPS, RunState
+from ..plan import _installation
 
 
 def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
@@ -38,6 +40,15 @@ def subject(state: RunState) -> str:
         return "The run"
     ((name, task),) = tasks.items()
     return f"The {task} of {name}"
+
+
+def required_step(state: RunState) -> _command.RequiredStep | None:
+    """Return the advice for a training's failed installation. It is the same as for an orchestrator's."""
+    for name in state.trainings["starts"]:
+        if cause := state.node(name).training_installed.get("cause"):
+            entry = CAUSES[_installation.cause_of_failure(cause)]
+            return _command.step_before_repeat(f"{name}: {entry.summary}. {entry.remedy}")
+    return None
 
 
 def failures(state: RunState) -> list[str]:

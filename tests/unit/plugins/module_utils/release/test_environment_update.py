@@ -18,6 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries i
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import (
     checkout_request,
+    environment_link,
     installed,
     new_checkout,
     pythons,
@@ -237,8 +238,8 @@ def test_only_the_environments_that_a_rollback_or_a_process_needs_are_kept(node)
         job = job or node.start_job()
     assert node.environments() == {first, paths[0], paths[2]}
     assert job.communicate("\n")[0] == "2.4.0\n"
-    cached = {path.name for path in node.service.glob(f"{STORE}/cache/archive-v*/*/numpy-*")}
-    assert cached == {f"numpy-{version}.dist-info" for version in ("2.2.6", "2.4.0", "2.6.0")}
+    on_disk = {path.name for path in node.service.glob(f"{STORE}/**/numpy-*.dist-info")}
+    assert on_disk == {f"numpy-{version}.dist-info" for version in ("2.2.6", "2.4.0", "2.6.0")}
     node.update(node.pin("2.5.0"), keep=1)
     assert node.environments() == {first, paths[1]}
     assert node.numpy() == "2.5.0"
@@ -255,3 +256,7 @@ def test_root_builds_as_the_owner_of_the_checkout(monkeypatch):
         subprocess.run(["chown", "-R", f"{user.pw_uid}:{user.pw_gid}", node.root, node.origin], check=True)
         target = node.fetch(node.next)["environment"]["target"]
         assert {path.lstat().st_uid for path in (node.service / target).rglob("*")} == {user.pw_uid}
+        assert list(node.service.glob(f"{STORE}/cache/**/added"))
+        environment_link.delete_unused(str(node.service), [])
+        assert not list(node.service.glob(f"{STORE}/**/added"))
+        assert {path.lstat().st_uid for path in (node.service / STORE).rglob("*")} == {user.pw_uid}
