@@ -32,6 +32,7 @@
       changed_when: false  # this run's own check has stored it
       ignore_unreachable: true
       ignore_errors: true  # nothing runs that code by itself
+      register: __p2p_code_deleted
       when: p2p_observed.observation is defined
 
 - name: Create the settings file, or remove the scheduled check
