@@ -39,9 +39,14 @@ class Story:
     def finished(self):
         return len(self.scene.rows(self.node))
 
+    def wait_until(self, condition, hours):
+        deadline = self.cluster.now + hours * HOUR
+        while not condition():
+            assert self.cluster.now < deadline, self.scene.state(self.node)
+            self.cluster.sleep(120)
+
     def wait_for(self, iteration):
-        while self.finished() < iteration:
-            self.cluster.sleep(60)
+        self.wait_until(lambda: self.finished() >= iteration, 60 * (iteration - self.finished()))
 
     def failures(self):
         return self.scene.state(self.node)["failures"]
@@ -63,8 +68,7 @@ class Story:
                 scene.play("update")
             else:
                 loops.faults.append(fault)
-            while not self.failures():
-                self.cluster.sleep(60)
+            self.wait_until(self.failures, 40)
             self.expect_alert(fault)
             return iteration + 1
         self.cluster.sleep(self.seconds[iteration - 1] / 2)
