@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from .layout import REQUIREMENTS
 
-# This prints the version of each of these packages that the environment sees, or 0 if it has no metadata.
+# The program prints the version of each of these packages that the environment sees, or 0 if it has no metadata.
 VERSIONS = """
 import importlib.metadata, importlib.util, json
 names = filter(importlib.util.find_spec, ("torch", "torchvision"))
@@ -17,15 +17,15 @@ def version(name):
             if distribution.version:
                 return distribution.version
         except Exception:
-            # This remains of a package that was not removed completely.
+            # Such metadata remains of a package that was not removed completely.
             continue
     return "0"
 print(json.dumps({name: version(name) for name in names}))
 """
 
-# This makes one step of an optimizer, and prints the device that has made it. Its argument is `cpu`, `cuda`, `busy` for
-# a GPU that it must leave to a job, or ONLY_CUDA, with which a taken GPU is an error too. PyTorch may find a GPU, and
-# still lack code for it, be unable to use the installed NumPy, or need a function that only an optimizer loads.
+# The program makes one step of an optimizer, and prints the device that has made it. Its argument is `cpu`, `cuda`,
+# `busy` for a GPU that it must leave to a job, or ONLY_CUDA, with which a taken GPU is an error too. PyTorch may find a
+# GPU, and still lack code for it, be unable to use the installed NumPy, or lack a function that an optimizer loads.
 ONLY_CUDA = "only-cuda"
 OPTIMIZER_STEP = """
 import importlib.util, re, sys, warnings

@@ -110,7 +110,7 @@ except Exception:
 print(json.dumps(found))
 """
 )
-# This prints a `MachinePython` without its path. PyTorch is not imported, because that takes seconds.
+# The program prints a `MachinePython` without its path. PyTorch is not imported, because that takes seconds.
 _PYTHON_PROGRAM = """
 import importlib.util, json, os, sys
 torch = getattr(importlib.util.find_spec("torch"), "origin", None)

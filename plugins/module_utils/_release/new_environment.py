@@ -217,7 +217,7 @@ def hide_link(repository: Repository) -> None:
 class _Builder(t.NamedTuple):
     path: pathlib.Path
     recipe: Recipe
-    # This is None if uv has to bring a Python.
+    # The base is None if uv has to bring a Python.
     base: MachinePython | None
     settings: pip_settings.PipSettings
     programs: Programs

@@ -128,7 +128,8 @@ def backend(version: str, machine: str, gpus: t.Sequence[Hardware]) -> str | Non
     builds: list[tuple[Version, str | None]] = [(on_pypi, None)] if on_pypi else []
     for build in BUILDS:
         exists = not version or parse_version(build.first) <= release <= (parse_version(build.last) or release)
-        if exists and (not is_arm or (build.on_arm and format_version(release) not in build.not_on_arm)):
+        is_on_arm = build.on_arm and format_version(release) not in build.not_on_arm
+        if exists and (is_on_arm or not is_arm):
             builds.append((build.cuda, f"cu{build.cuda[0]}{build.cuda[1]}"))
     drivers, reasons = [], []
     for cuda, name in builds:

@@ -87,7 +87,8 @@ def report_lines(
     table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []
     # After a run without work, the result says so.
     changes = [] if traits.only_diagnoses else _change_text.lines(report)
-    changes = changes or ([] if _result.status(report) == "done" or traits.only_diagnoses else ["nothing"])
+    if not (changes or traits.only_diagnoses) and _result.status(report) != "done":
+        changes = ["nothing"]
     omits_keeper = bool(causes) if traits.only_diagnoses else has_repaired and not traits.only_protects
     details = {
         "minor": _causes.minor_text(minor),

@@ -50,7 +50,8 @@ def gpus(host: Host, observation: Observation) -> Gpus:
     hardware = [[gpu["driver"] or "", gpu["compute_capability"] or ""] for gpu in found]
     if not found and (probe is None or probe["present"]):
         # No build suits the version 0 of a driver that does not work.
-        hardware = [["0" if probe and probe["error"] and not probe["timed_out"] else "", ""]]
+        is_broken = probe and probe["error"] and not probe["timed_out"]
+        hardware = [["0" if is_broken else "", ""]]
     is_used = any((gpu["used_mib"] or 0) >= _gpus.IDLE_MIB for gpu in found)
     is_held = is_used and not (probe and probe["only_orchestrator"])
     return {

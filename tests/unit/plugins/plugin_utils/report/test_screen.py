@@ -213,6 +213,7 @@ def test_an_outage_that_lasts_beyond_a_failover_does_not_claim_that_there_is_sti
 def test_the_quick_status_never_calls_a_cluster_healthy():
     text = healthy.hosts_file(7, 3)
     setup = healthy._probe_plan.plan_probes(text.encode(), "hosts.yaml", healthy.SETTINGS, [])
+    setup["settings"] = healthy.SETTINGS
     cluster, observed = (
         healthy._inputs.read_cluster(text.encode(), "hosts.yaml", healthy.SETTINGS),
         healthy.cluster(text),
@@ -232,6 +233,7 @@ def test_the_quick_status_never_calls_a_cluster_healthy():
 def test_the_quick_status_allows_for_followers_that_name_no_leader_for_a_moment(leaderless, is_agreed):
     text = healthy.hosts_file(7, 3)
     setup = healthy._probe_plan.plan_probes(text.encode(), "hosts.yaml", healthy.SETTINGS, [])
+    setup["settings"] = healthy.SETTINGS
     cluster = healthy._inputs.read_cluster(text.encode(), "hosts.yaml", healthy.SETTINGS)
     observed = healthy.cluster(text)
     for item in list(observed.values())[leaderless]:

@@ -18,7 +18,7 @@ def test_options_become_words_whatever_their_spelling():
         "{board_type: hex8, --num-players: 2, lr: 1e-4, skip-probes: yes, skip-quality-gate: no, model-version: v3}"
     )
     declared, errors = _declarations.parse({"a": {**ENTRY, "iterations": "50", "options": yaml.safe_load(options)}})
-    words = ["--board-type=hex8", "--lr=1e-4", "--model-version=v3", "--num-players=2", "--skip-probes"]
+    words = "--board-type=hex8 --lr=1e-4 --lr-schedule=fixed --model-version=v3 --num-players=2 --skip-probes".split()
     assert (declared["a"]["options"], declared["a"]["iterations"], errors) == (words, 50, [])
 
 
