@@ -1185,3 +1185,98 @@ releases:
         name: trainer
         namespace: null
     release_date: '2027-01-09'
+  5.0.0:
+    changes:
+      breaking_changes:
+      - '``p2p_trainings`` - a run that finds a training without a scheduled check
+        installs one. To decline that, set ``p2p_check_interval: 0``.'
+      - '``p2p_trainings`` - after its first iteration, an entry whose ``network``
+        or ``series`` is changed to other content is refused. Give the entry a new
+        name to begin a new training, or restore its former source.'
+      - '``p2p_trainings`` - an entry that leaves them out gets ``lr: 5e-5`` and ``lr-schedule:
+        fixed``, because the loop''s own defaults stop the learning. To keep the former
+        values, add ``lr: 1e-4`` and ``lr-schedule: sqrt_decay`` to its ``options``.'
+      bugfixes:
+      - A Mac that is one of three voters can lead again after a failover. A run counts
+        the stopped voters that it starts, and starts them before it stops another
+        one.
+      - A deleted environment frees its disk.
+      - A machine that only trains is no longer reported as down after its training
+        has stopped, and its unused GPUs no longer count as working.
+      - A move continues from the training's newest work, also after a restored work
+        folder or an emptied archive.
+      - A node's orchestrator and its trainings share uv's cache, and a failed installation
+        keeps it, so PyTorch is not downloaded twice.
+      - A rollback or an uninstall is refused while another run of the controller
+        works without a lease, for example while it installs a training's code.
+      - A training gets PyTorch for its machine's GPU, whatever the role and the work
+        flags of the machine's entry are.
+      - A training's end is only announced once its last set is saved. A copy has
+        to leave 1 GB free on the controller, instead of 10 GB.
+      - A training's installation reports its changes and an untested GPU. After a
+        failure, it gets the same advice as an orchestrator's.
+      - An image's settings for uv, such as ``UV_NO_CACHE`` and ``UV_COMPILE_BYTECODE``,
+        no longer affect an installation. Those for mirrors and downloads still do.
+      - An installation skips a package source that does not respond, and uses pip's
+        timeout. A failed download names its source, and the file that has set it.
+      - If a request is refused for lack of voters, or because of the Mac, ``next``
+        has the step that resolves it. A check on a Mac that is a stopped voter prints
+        the command that starts it.
+      - The command that installs the Mac's missing packages no longer needs root
+        or ``runuser``.
+      - The commands that ``next`` quotes in its text have the run's inventory too.
+      - The estimate of a run's time includes the verification, the Mac and the declared
+        trainings.
+      - The plan of ``uninstall.yml`` only lists the faults of a node's original files
+        as returning.
+      major_changes:
+      - A hosts file without a leader and voters, whose machines all have or had a
+        training, needs no orchestrator, token or Tailscale.
+      - A move proves the new machine before the former one stops, and the training
+        stays where it is after any failure.
+      minor_changes:
+      - A Mac stays awake during a scheduled check. Run ``schedule.yml`` again to
+        get that.
+      - A check reports a loop's plateau as ``TRAINING_LOOP.plateau``, and three candidates
+        in a row that its quality gate has refused as ``TRAINING_LOOP.refused``. Neither
+        stops the training.
+      - A crashed iteration, a lost machine and an idle machine that only trains each
+        have an alert.
+      - A training gets the variables of ``orchestrator_environment``, and in a container
+        those of the image.
+      - A training's trial passes every stage, and refuses a network from which the
+        trainer would not continue.
+      - A vanished machine no longer delays each run by several timeouts. SSH tries
+        it for 5 s if the controller's Tailscale lists it as offline. Name it with
+        ``-l`` to wait in full.
+      - In an update, the workers restart during the first voter's soak.
+      - Nodes keep the collection's code in ``/run/ringrift-p2p-code/``, so a check
+        uploads only a few kilobytes to each. ``uninstall.yml`` deletes the folder.
+      - The HTML report draws each training's rating by iteration from the saved metrics,
+        also for a finished or lost training.
+      - The key ``series`` also continues a stopped declared training, which renames
+        it.
+      - The orchestrator beside a training is restarted with ``--training-only``,
+        so that no self-play shares the GPU.
+      - The runner tests CUDA before each iteration, ends an iteration that hangs,
+        and returns to the version that has worked after three failures.
+      - The set-up keeps a Mac from sleeping by itself while it leads on mains power,
+        with ``caffeinate`` and without a restart. ``p2p_mac_stays_awake=false`` declines
+        that.
+      - The status and the daily message have a line for each training loop, with
+        its iteration, stage, rating, last promotion, hours and expected end. ``report.json``
+        has the same figures.
+      release_summary: One rented machine and one command now lead to a saved network.
+        A training runs on its GPU alone, recovers from hangs and bad commits, and
+        only leaves a machine once the next one has passed its trial.
+      removed_features:
+      - A node with the embedded orchestrator of a release before 2.0.0 is now skipped
+        by ``uninstall.yml`` too. Before you upgrade, run ``uninstall.yml`` for each
+        node that is reported as ``EMBEDDED_ORCHESTRATOR``.
+    fragments:
+    - embedded-orchestrator.yml
+    - progress.yml
+    - speed.yml
+    - trainings.yml
+    - voting-mac.yml
+    release_date: '2027-01-09'
