@@ -58,7 +58,10 @@ def test_a_failed_installation_reports_its_change_and_gets_the_advice_for_its_ca
 def test_a_waiting_move_has_passed_its_trial_and_next_names_the_machine_that_trains(started):
     started.declare(started.second)
     run = started.play(status="unfinished")
-    assert run.report["changes"][started.second] == ["passed the trial of lane"]
+    generation, restart, trial = run.report["changes"][started.second]
+    assert generation.startswith("wrote generation")
+    assert restart.startswith("restarted the orchestrator")
+    assert trial == "passed the trial of lane"
     assert f"the training on {started.first} has ended" in run.report["next"]["why"]
     assert started.running() == [started.first]
     assert not started.path(started.second, f"{BASE}/lane").exists()
