@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.tools.pages import commands
 
 OPTIONS = {**_role_options.options("p2p"), **_role_options.options("orchestrator")}
 # Each name that today's release refuses, with the words of its step in the upgrade notes.
-STEPS = {"orchestrator_source": "Delete", "orchestrator_local_path": "Delete"}
+STEPS = {}
 
 
 def refused_names(command):
@@ -75,7 +75,7 @@ def test_each_command_of_the_released_manual_is_accepted_or_has_an_upgrade_step(
     starts = "ansible-playbook|ansible-doc|make|-e|--(?:skip-)?tags"
     shown = {command for text in texts for command in commands.commands(text, starts)}
     ours = [command for command in shown if re.match(f"({starts}) ", command)]
-    assert len(ours) == 59
+    assert len(ours) == 55
     assert set().union(*map(refused_names, ours)) == STEPS.keys()
     items = re.split(r"\n(?=[-|#] ?)", (source.ROOT / "docs/reference/upgrading.md").read_text(encoding="utf-8"))
     for name, step in STEPS.items():

@@ -36,7 +36,8 @@ def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, 
     counts, outages = [], []
     if len(recent) > 1:
         connected = sum(not check["down_count"] for check in recent)
-        counts.append(f"all nodes were connected in {connected} of {len(recent)} checks")
+        good = "all nodes were connected" if snapshot.get("has_cluster", True) else "all machines were up"
+        counts.append(f"{good} in {connected} of {len(recent)} checks")
         outages = _outages(recent, complete)
     if periods := gaps((check["time"] for check in checks), now):
         counts.append(describe_gaps(periods, now))
