@@ -95,6 +95,7 @@ def test_the_check_is_scheduled_replaced_and_removed(mac, tmp_path):
     }
     program = mac.write(tmp_path / "bin/ansible-playbook", PROGRAM.format(python=sys.executable, variables=variables))
     mac.write(tmp_path / "bin/crontab", "#!/bin/sh\necho 'no crontab for ada' >&2; exit 1")
+    mac.write(tmp_path / "bin/caffeinate", '#!/bin/sh\nshift; exec "$@"')
     service = _launchd.Service(_schedule.LABEL, str(mac.plist.with_name(f"{_schedule.LABEL}.plist")))
     assert service.status() is None, "this user has a scheduled check, which the test would replace"
     command = [program, "playbooks/schedule.yml", "-i", nodes.folder / "inventory/p2p.yml"]

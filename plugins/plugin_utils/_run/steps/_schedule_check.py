@@ -89,7 +89,7 @@ class ScheduleSaving(ScheduleCheck):
             result = super().compute_result(task_vars)
         except AnsibleActionFail as exc:
             advice = "Correct that and run this again, or decline the schedule with `p2p_check_interval: 0`"
-            raise AnsibleActionFail(f"no check saves the training. {str(exc).rstrip('.')}. {advice}") from exc
+            raise AnsibleActionFail(f"no check saves the training. {str(exc).rstrip('.')}. {advice}") from None
         notes = [NO_CHAT_AFTER_START] if NO_CHAT in result["lines"] else []
         return {**result, "done": ["scheduled the check that saves the trainings"], "notes": notes}
 

@@ -65,6 +65,12 @@ def test_an_environment_is_replaced_once_it_does_not_fit_the_gpu(built_for, phas
     assert _entry._gpus(cluster_of()["hosts"]["vast-1"], machine(used_mib=[0]), holder) == expected
 
 
+def test_a_scheduled_check_keeps_an_inventory_that_a_variable_has_chosen():
+    variables = {"ANSIBLE_INVENTORY": "/home/ada/own.yml"}
+    controller = _schedule.Controller(False, 501, "/home/ada", "/p2p", "/usr/bin/ansible-playbook", "", variables)
+    assert " ANSIBLE_INVENTORY=/home/ada/own.yml " in _schedule.command(controller, False)
+
+
 @pytest.mark.parametrize("is_mac", [True, False])
 def test_a_mac_stays_awake_during_a_scheduled_check(is_mac):
     controller = _schedule.Controller(is_mac, 501, "/home/ada", "/home/ada/p2p", "/usr/bin/ansible-playbook", "", {})
