@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A declared training starts on a machine with systemd, survives an update, a reboot and a failed move, and continues in a container without Tailscale once its machine
-# is destroyed.
+# A declared training starts on a machine with systemd, survives an update, a reboot and a failed move, and continues in a container without
+# Tailscale once its machine is destroyed.
 provisioner:
   env:
     LAB_FIELD_SCALE: "0.02"

@@ -10,7 +10,7 @@ import os
 
 from .._node import secrets
 from .._node.files import Files
-from .._release.layout import BASE_PYTHON, STORE
+from .._release.layout import BASE_PYTHON, BASE_SUFFIX, STORE
 from .._ringrift import layout, metrics
 from .._training import records, runner, startup
 from . import work_folders
@@ -62,7 +62,7 @@ def _write_error(files: Files) -> str:
 def has_environment(files: Files, checkout: str) -> bool:
     """Return whether the trainings beside an orchestrator's folder have a finished environment."""
     roots = (checkout, os.path.dirname(checkout))
-    return any(files.glob(f"{root}{records.BASE_SUFFIX}/{STORE}/*/{BASE_PYTHON}") for root in roots)
+    return any(files.glob(f"{root}{BASE_SUFFIX}/{STORE}/*/{BASE_PYTHON}") for root in roots)
 
 
 def is_former_folder(files: Files, path: str) -> bool:

@@ -18,6 +18,8 @@ ORIGINAL = f"{STORE}/original"
 REQUIREMENTS, BASE_PYTHON = "ringrift-p2p-requirements.txt", "ringrift-p2p-base.txt"
 # This file among an environment's packages leads to the machine's own PyTorch.
 MACHINE_PYTORCH = "machine-pytorch.pth"
+# The folder of the declared trainings has the name of the orchestrator's checkout with this ending, and its own store.
+BASE_SUFFIX = "-trainings"
 # This folder in a store is the cache of uv.
 CACHE = "cache"
 UV_VERSION = "0.14.1"

@@ -17,8 +17,7 @@ import typing as t
 
 from .._node import command
 from .._node.privileges import Actor
-from .._training.records import BASE_SUFFIX
-from .layout import CACHE, STORE, UV_PROGRAM
+from .layout import BASE_SUFFIX, CACHE, STORE, UV_PROGRAM
 
 _TIMEOUT = 300.0
 _PACKAGE = re.compile(r"([A-Za-z0-9][\w.-]*)-[^-]+\.dist-info", re.ASCII)

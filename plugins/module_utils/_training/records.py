@@ -20,8 +20,6 @@ ENTRY = f"{FOLDER}/entry.json"
 STOP = f"{FOLDER}/stop"
 # This file has the error of a runner that can't write its state or its log. It is in memory, so a full disk spares it.
 WRITE_ERROR = "/dev/shm/ringrift-p2p-runner.error"
-# The base has the name of the orchestrator's checkout, with this ending.
-BASE_SUFFIX = "-trainings"
 # The entry's base folder has these names. The folder CODE has a checkout for each commit.
 CODE, INCOMING, STATE, LOCK = ".code", ".incoming", ".state.json", ".lock"
 # The scratch folders of the runner's trial, and of the trial that precedes a move.

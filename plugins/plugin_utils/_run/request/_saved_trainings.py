@@ -8,8 +8,8 @@ import posixpath
 import typing as t
 from pathlib import Path
 
+from ....module_utils._release.layout import BASE_SUFFIX
 from ....module_utils._ringrift import layout, metrics
-from ....module_utils._training.records import BASE_SUFFIX
 from ..._base import _loop_options, _network_archive, _ownership, _series
 from ..._base._declarations import Declaration
 from ..._base._ownership import Ownership

@@ -10,6 +10,7 @@ import typing as t
 
 from .....module_utils._node.records import empty_record
 from .....module_utils._observation.schema import Observation
+from .....module_utils._release.layout import BASE_SUFFIX
 from .....module_utils._release.new_checkout import Installation
 from .....module_utils._release.pythons import MachinePython
 from .....module_utils._training import records, variables
@@ -45,7 +46,7 @@ def desired(survey: Survey, training: Training, settings: NodeSettings, holder: 
     if not (commit and (repository or current)):
         return None
     subfolder = code.origin["subfolder"] if code else _installation.SUBFOLDER
-    base = current["base"] if current else settings["path"].removesuffix(f"/{subfolder}") + records.BASE_SUFFIX
+    base = current["base"] if current else settings["path"].removesuffix(f"/{subfolder}") + BASE_SUFFIX
     own, gpus = {name: str(value) for name, value in settings["environment"].items()}, _gpus(host, observation, holder)
     root = _checkout_path(base, commit, gpus)
     entry: Entry = {
