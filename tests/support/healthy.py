@@ -29,6 +29,14 @@ TOKEN = "a token that nobody guesses"
 PYTHON = {"version": "3.11.2", "executable": "/usr/bin/python3", "in_use": None}
 PROVIDERS = ("hetzner", "vultr", "nebius", "lambda")
 SETTINGS = {**_role_options.default_settings(), "p2p_reports_directory": "reports"}
+# The files of a training, of which nothing is known.
+STARTING_POINT = {
+    **dict.fromkeys(("problem", "first_network", "node", "folder", "training", "commit"), ""),
+    "iteration": 0,
+    "finished_at": 0.0,
+    "options": None,
+    "recorded_options": [],
+}
 
 
 def address(number: int) -> str:

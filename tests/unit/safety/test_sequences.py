@@ -12,8 +12,9 @@ import re
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _ownership
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _open_tasks
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback, _trainings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _trainer
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _leader_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan.trainings._planning import Planning
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _training_stop
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
@@ -390,9 +391,21 @@ def test_a_training_stays_on_one_machine_and_keeps_its_iterations():
 def test_a_move_without_the_stop_is_found(play, monkeypatch):
     play.begin(leader=FIRST, by_hand=(), protected=True)
     play.declare_training(WORKER)
-    monkeypatch.setattr(_trainer.Trainer, "stop", lambda _self, _stop: True)
-    monkeypatch.setattr(_trainings._Planner, "_remains", lambda *_arguments: None)
+    monkeypatch.setattr(_training_stop, "halt", lambda _node, _stop: True)
+    monkeypatch.setattr(_training_stop, "remove", lambda _node, _stop: None)
+    monkeypatch.setattr(Planning, "add_remaining", lambda *_arguments: None)
     with pytest.raises(Violation, match="one machine"):
+        play.declare_training(SECOND, busy="restart")
+
+
+@pytest.mark.slow
+def test_a_stop_before_a_failed_trial_is_found(play, monkeypatch):
+    play.begin(leader=FIRST, by_hand=(), protected=True)
+    play.declare_training(WORKER)
+    play.cluster.loops.unfit.add(SECOND)
+    monkeypatch.setattr(_training_stop, "save_running", _training_stop.halt)
+    monkeypatch.setattr(_training_stop, "resume", lambda *_arguments: None)
+    with pytest.raises(Violation, match="keeps training"):
         play.declare_training(SECOND, busy="restart")
 
 

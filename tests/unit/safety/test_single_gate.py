@@ -38,7 +38,7 @@ MAY_STOP = {
     # This only stops the sleeping processes that it has started.
     SERVICE + "cordon",
     # These only stop a declared training: the runner its own loop, and a run the runner, with `p2p_busy=restart`.
-    "module_utils/_training/runner",
+    "module_utils/_training/supervision",
     "module_utils/_training/startup",
 }
 # The code that leads to such calls, and who may import it.

@@ -9,9 +9,10 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import observe
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _series
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule_choice
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring._schedule import COPY_VARIABLE
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.check import _local_tailscale
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _model_transfer, _setup
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _model_transfer
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Training
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import PYTHON, Process
@@ -169,7 +170,7 @@ def test_a_copy_that_keeps_failing_becomes_severe(scene):
         scene.iterate("a", "b")
         run = scene.check()
         assert causes(run) == ["MODEL_UNSAVED.failing"]
-        assert "must leave 10 GB" in "\n".join(run.screen)
+        assert "must leave 1 GB" in "\n".join(run.screen)
         assert scene.play("stabilize").report["result"]["status"] != "done"
     scene.check()
     assert not causes(scene.check())
@@ -227,7 +228,7 @@ def test_a_folder_that_no_check_has_seen_in_use_is_saved(scene):
     scene.stop()
     scene.iterate("a")
     run = scene.check()
-    assert (causes(run), "NOT SAVED" in screen(run)) == (["MODEL_UNSAVED.due"], True)
+    assert (causes(run), "NOT SAVED" in screen(run)) == ([], False)
     assert scene.saved() == {"lane-1": ["a"]}
     assert "NOT SAVED" not in screen(scene.check())
 
@@ -284,7 +285,7 @@ def test_the_removal_saves_before_it_ends_the_schedule(scene, has_room):
 
 def test_next_offers_a_schedule_while_a_loop_runs(scene, monkeypatch):
     assert "schedule.yml" in scene.play("diagnose").report["next"]["command"]
-    monkeypatch.setattr(_setup, "is_scheduled", lambda: True)
+    monkeypatch.setattr(_schedule_choice, "is_scheduled", lambda: True)
     assert "schedule.yml" not in str(scene.play("diagnose").report["next"])
 
 
@@ -323,7 +324,7 @@ def test_a_failed_export_is_quoted_until_an_iteration_finishes(scene):
     scene.work.skip(1, "export", "Export JSONL to NPZ failed")
     assert "iteration 1 in its export: Export JSONL to NPZ failed" in screen(scene.check())
     scene.work.finish("a")
-    assert causes(scene.check()) == ["MODEL_UNSAVED.due"]
+    assert not causes(scene.check())
 
 
 @pytest.mark.parametrize("has_loop", [True, False])

@@ -99,6 +99,7 @@ def test_the_quick_status_keeps_a_fault_that_it_cannot_check(tmp_path):
     controller = Controller(tmp_path)
     report, _outputs = controller.check([FULL_DISK])
     setup = healthy._probe_plan.plan_probes(world.TEXT.encode(), "hosts.yaml", healthy.SETTINGS, [])
+    setup["settings"] = healthy.SETTINGS
     cluster = _inputs.read_cluster(world.TEXT.encode(), "hosts.yaml", healthy.SETTINGS)
     lines = _quick_status.lines(cluster, setup, world.HEALTHY, controller.now + 60, report)
     assert lines[1].split()[:3] == [NODES[0], "leader", "FAULT"]

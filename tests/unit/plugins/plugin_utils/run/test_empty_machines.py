@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report.record import _checks
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan import _installation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _inputs
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings, Sources
 from ansible_collections.ringrift.p2p.tests.support import healthy, report_cases
 from ansible_collections.ringrift.p2p.tests.support.broken_nodes import empty
 
@@ -351,17 +351,10 @@ def test_a_machine_without_tailscale_only_gets_its_declared_training(rented, is_
         software(rented, name)["has_access_policy"] = True
     rented[FRESH]["observation"].update(overlay={"lacks_tun": True}, init="none", addresses=[])
     entry = {"node": FRESH, "source": "a", "is_series": False, "iterations": 5, "options": [], "revision": ""}
-    point = {
-        "kind": "network",
-        "path": "/a",
-        "iteration": 0,
-        "finished_at": 0.0,
-        "problem": "",
-        "node": "",
-        "folder": "",
-    }
+    point = {**healthy.STARTING_POINT, "kind": "network", "path": "/a"}
+    saved = SavedTrainings(sources={"lane": Sources(None, point, None)})
     declared = {"lane": entry} if is_declared else {}
-    judgement = judge(rented, settings={"p2p_trainings": declared}, trainings=SavedTrainings(points={"lane": point}))
+    judgement = judge(rented, settings={"p2p_trainings": declared}, trainings=saved)
     assert "installations" not in judgement
     if is_declared:
         assert sorted(judgement["before"]["nodes"][FRESH]["findings"]) == ["ONLY_TRAINS", "TRAINING_LOOP"]

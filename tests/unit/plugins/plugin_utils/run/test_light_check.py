@@ -42,6 +42,7 @@ def wait_for(cluster, awaited, **options):
 def test_every_check_is_brief_and_one_node_reads_the_queue(cluster, monkeypatch):
     setup = {**setup_of(cluster), "activity": _activity.empty()}
     state = types.SimpleNamespace(setup=setup, expected_nodes=list, node=lambda _name: NodeResults({}))
+    state.request = types.SimpleNamespace(traits=types.SimpleNamespace(installs=True))
     monkeypatch.setattr(observe.RunState, "load", lambda _variables: state)
     action = object.__new__(observe.ActionModule)
     action._templar = types.SimpleNamespace(template=lambda value: value)

@@ -7,7 +7,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.address import is_tailscale
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_text, _symptoms
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings, Sources
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._topology import _plan
 from ansible_collections.ringrift.p2p.tests.support import healthy, plan_clusters
 
@@ -180,7 +180,8 @@ def test_userspace_tailscale_is_no_fault_on_the_node_of_a_declared_training():
     observed = observed_today(hosts_file())
     observed[LAST]["observation"]["overlay"]["userspace"] = True
     entry = {"node": LAST, "source": "a", "is_series": False, "iterations": 5, "options": [], "revision": ""}
-    point = {"kind": "saved", "path": "/a", "iteration": 5, "finished_at": 0.0, "problem": "", "node": "", "folder": ""}
-    more = {"settings": {"p2p_trainings": {"lane": entry}}, "trainings": SavedTrainings(points={"lane": point})}
+    point = {**healthy.STARTING_POINT, "kind": "saved", "path": "/a", "iteration": 5}
+    saved = SavedTrainings(sources={"lane": Sources(point, point, None)})
+    more = {"settings": {"p2p_trainings": {"lane": entry}}, "trainings": saved}
     findings = healthy.judge_complete(hosts_file(), list(observed), observed, **more)["before"]["findings"]
     assert "OVERLAY_DOWN" not in [item["code"] for item in findings]
