@@ -35,6 +35,7 @@ class ActionModule(StepAction):
         "begin": _begin.Begin,
         "status": _status.Status,
         "restart_mac": _restart_mac.RestartMac,
+        "join_mac": _restart_mac.JoinMac,
         "create_token": _found_cluster.CreateToken,
         "start_leader": _found_cluster.StartLeader,
         "set_up_controller": _set_up_controller.SetUpController,

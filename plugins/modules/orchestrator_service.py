@@ -279,8 +279,9 @@ options:
       - The node's part in a change of leader, which an interrupted run must not leave half done.
       - With V(takes_over), the node falls back to its previous files if the run has ended by the time it leads.
       - With V(steps_down), the node restarts even if the run ends meanwhile.
+      - With V(gives_way), the node steps down first, and falls back if the run has ended by the time it follows.
     type: str
-    choices: [takes_over, steps_down]
+    choices: [takes_over, steps_down, gives_way]
     version_added: 1.7.0
   fallback_hosts_file:
     description: The hosts file that the node gets after a fallback.

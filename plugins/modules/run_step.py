@@ -26,6 +26,7 @@ options:
       - V(begin) reads the hosts file, validates the settings, and builds the request.
       - V(status) formats the table of nodes.
       - V(restart_mac) restarts the orchestrator of the Mac that is the controller.
+      - V(join_mac) starts that orchestrator as a follower, before the leader steps down for it.
       - V(create_token) creates the token of a new cluster, and V(start_leader) starts its leader if that is this Mac.
       - V(set_up_controller) creates the settings file, or removes the scheduled check when uninstalling.
       - V(schedule) tries and installs the scheduled check, and V(unschedule) removes it.
@@ -35,7 +36,7 @@ options:
       - V(bundle) packs the files of a run into one archive, with secrets and addresses masked.
     type: str
     choices:
-      [preflight, begin, status, restart_mac, create_token, start_leader,
+      [preflight, begin, status, restart_mac, join_mac, create_token, start_leader,
        set_up_controller, schedule, schedule_saving, unschedule, report, report_copies, bundle]
     required: true
 """

@@ -19,6 +19,7 @@ from .manager import exit_reasons
 Manager = t.Literal["systemd", "on_start", "supervisord"]
 DesiredState = t.Literal["started", "stopped", "restarted"]
 WatchdogPolicy = t.Literal["leave", "pause", "disable"]
+LeaderChange = t.Literal["takes_over", "steps_down", "gives_way"]
 FailurePolicy = t.Literal["fail", "revert", "reapply"]
 WatchdogAction = t.Literal["paused", "disabled", "replaced", "restored"]
 RestartStep = t.Literal[
@@ -75,7 +76,7 @@ class ServiceOptions(ServiceControl):
     lease: str | None
     check_pause: bool
     ended_pause: Pause | None
-    leader_change: t.Literal["takes_over", "steps_down"] | None
+    leader_change: LeaderChange | None
     fallback_hosts_file: HostsFileRequest | None
     watchdogs: WatchdogPolicy
     unless_responding: bool

@@ -52,7 +52,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "lease_path": {"type": "path", "default": "/run/ringrift-p2p/restart.lease"},
     "check_pause": {"type": "bool", "default": False},
     "ended_pause": {"type": "dict"},
-    "leader_change": {"type": "str", "choices": ["takes_over", "steps_down"]},
+    "leader_change": {"type": "str", "choices": ["takes_over", "steps_down", "gives_way"]},
     "fallback_hosts_file": {"type": "dict", "options": HOSTS_FILE_OPTIONS},
     "watchdogs": {"type": "str", "choices": ["leave", "pause", "disable"], "default": "leave"},
     "end_duplicates": {"type": "bool", "default": False},

@@ -22,6 +22,7 @@ from .operation import (
     STEPS_AFTER_STOP,
     STEPS_BEFORE_CHANGE,
     Fallback,
+    LeaderChange,
     RestartStep,
     ServiceParameters,
     ServiceResult,
@@ -31,6 +32,11 @@ from .operation import (
 from .restart import Restart
 from .restore import SUPERVISOR_TIMEOUT, RestoringStart, Step, responded_before, restored_files
 from .watchdogs import Change
+
+_SECOND_STEPS: dict[LeaderChange | None, str] = {
+    "takes_over": "the former leader stepped down",
+    "gives_way": "the new leader took over",
+}
 
 
 class Problem(t.TypedDict, total=False):
@@ -78,7 +84,7 @@ class RestartWithFallback:
         restart, result = self._restart, self.result
         self._node.check_run = check_run
         was_follower = self._is_follower()
-        problem = self._attempt(restart) or self._abandoned_takeover(check_run)
+        problem = self._attempt(restart) or self._abandoned_handover(check_run)
         if restored := _restored_by(restart):
             self.file_diffs += restored["diff"]
         if not problem:
@@ -116,13 +122,14 @@ class RestartWithFallback:
             return {"msg": message, "failed_at": "start" if restart.node.progress.has_stopped else "stop"}
         return {}
 
-    def _abandoned_takeover(self, check_run: t.Callable[[], None]) -> Problem:
-        """Fail the start of a new leader whose run has ended, because nothing would restart the former leader."""
-        if self._parameters["leader_change"] == "takes_over" and self.result["touched"]:
+    def _abandoned_handover(self, check_run: t.Callable[[], None]) -> Problem:
+        """Fail the first restart of a change of leader if the run has ended, because nothing would do the second."""
+        missing_step = _SECOND_STEPS.get(self._parameters["leader_change"])
+        if missing_step and self.result["touched"]:
             try:
                 check_run()
             except StepFailure:
-                return {"msg": "The run has ended before the former leader stepped down.", "failed_at": "join"}
+                return {"msg": f"The run has ended before {missing_step}.", "failed_at": "join"}
         return {}
 
     def _add_log(self, problem: Problem) -> None:
@@ -231,7 +238,7 @@ class RestartWithFallback:
             self.result["done"].append(str(failure))
 
     def _withdraw_hosts_file(self) -> None:
-        """Give the hosts file a new date, so that gossip replaces the copies that name this node as the leader."""
+        """Give the hosts file a new date, so that gossip replaces the copies that name the new leader."""
         generations, request = self._local.store, self._parameters["fallback_hosts_file"]
         if generations and request:
             try:

@@ -275,7 +275,8 @@ class Handover(t.TypedDict):
     """A move of leadership from the nodes that lead now to the `leader` of the run plan."""
 
     former: list[str]
-    # The hosts file that the successor gets if it has to be reverted. None in a rollback, which reverts no node.
+    # The hosts file of the node that has restarted first, if it has to be reverted. None in a rollback, which reverts
+    # no node.
     hosts_file: HostsFileRequest | None
 
 
@@ -283,11 +284,13 @@ class MacHandover(t.TypedDict):
     """The place of the controller's own restart among the waves, if a change of leader or a quorum needs it there."""
 
     name: str
-    # The node after whose wave the Mac restarts: the new leader, or else one of `awaited_voters`. Without one, the Mac
+    # The node after whose wave the Mac restarts: the new leader, or else one of `awaited`. Without one, the Mac
     # restarts before all nodes.
     after: str | None
-    # The stopped voters that have to start before the Mac may stop to take over.
-    awaited_voters: list[str]
+    # The nodes that have to restart before the Mac takes over: stopped voters, and the leaders that step down.
+    awaited: list[str]
+    # The leader that a stopped Mac follows until its turn. That start proves that it works, and adds its vote.
+    follows: t.NotRequired[str]
 
 
 class Housekeeping(t.TypedDict, total=False):
@@ -533,13 +536,19 @@ class RestartRecord(t.TypedDict):
 
 
 def former_leaders(run_plan: RunPlan) -> list[str]:
-    """Return the leaders that step down right after the new one has taken over."""
+    """Return the leaders that step down for a new one."""
     return run_plan["handover"]["former"] if "handover" in run_plan else []
 
 
-def voters_before_mac(run_plan: RunPlan) -> list[str]:
-    """Return the stopped voters that the run starts before the Mac restarts as the new leader."""
-    return run_plan["mac_handover"]["awaited_voters"] if "mac_handover" in run_plan else []
+def nodes_before_mac(run_plan: RunPlan) -> list[str]:
+    """Return the nodes that have to restart before the Mac restarts as the new leader."""
+    return run_plan["mac_handover"]["awaited"] if "mac_handover" in run_plan else []
+
+
+def leader_before_mac(run_plan: RunPlan) -> str | None:
+    """Return the leader that steps down right before the Mac takes over, and that leads again if the Mac fails."""
+    awaited = nodes_before_mac(run_plan)
+    return awaited[-1] if awaited and awaited[-1] in former_leaders(run_plan) else None
 
 
 def voters_needed(run_plan: RunPlan, name: str) -> int | None:

@@ -138,6 +138,7 @@ class RunState:
         self.limited_to: list[str] | None = variables.get(LIMITED_TO)
         self.mac_turn: MacTurn = variables.get("__p2p_mac_turn") or {}
         self.mac_restart: MacResult = variables.get("__p2p_mac_restarted") or {}
+        self.mac_join: MacResult = variables.get("__p2p_mac_joined") or {}
         self.mac_confirmation: HealthResult = variables.get("__p2p_mac_confirmed") or {}
         # The newer hosts file that the Mac gets, in Base64.
         self.voters_hosts_file: str = (variables.get("__p2p_voters_hosts_file") or {}).get("content") or ""
@@ -296,6 +297,8 @@ class RunState:
         steps = _changes.steps_of_tasks(_changes.CONTROLLER, on_controller)
         for name in dict.fromkeys([*self.outcomes, *others]):
             steps += [*self.node(name).outcome.steps, *_changes.steps_of_tasks(name, self.node(name).final_steps)]
+        if self.mac_join:
+            steps += _changes.steps_of_tasks(self.plan["mac_handover"]["name"], {"restarted": self.mac_join})
         steps += _changes.steps_of_tasks(self.mac_turn.get("name", ""), {"restarted": self.mac_restart})
         return list(filter(_changes.is_notable, steps))
 

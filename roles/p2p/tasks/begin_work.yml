@@ -20,6 +20,13 @@
       run_once: true
       when: __p2p_judged.lease and not p2p_stopped
 
+    - name: Let a stopped Mac join before the leader steps down
+      ansible.builtin.include_tasks: mac_join.yml
+      run_once: true
+      when:
+        - not p2p_stopped
+        - __p2p_judged.mac_handover.follows is defined
+
     - name: Give the Mac its new role before any node changes
       ansible.builtin.include_tasks: mac_handover.yml
       run_once: true

@@ -23,6 +23,7 @@
     p2p_leases: {}
     p2p_leases_released: {}
     __p2p_mac_confirmed: {}
+    __p2p_mac_joined: {}
     __p2p_mac_restarted: {}
     __p2p_mac_turn: {}
     __p2p_model_turn: {}

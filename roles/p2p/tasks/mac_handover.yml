@@ -23,7 +23,7 @@
   run_once: true
   register: __p2p_mac_role
 
-# After a wave, the waves stop by themselves, so that the new leader can still be reverted.
+# After a wave, the waves stop by themselves, so that the node of that wave can still be reverted.
 - name: Record why the run stops
   ansible.builtin.set_fact:
     p2p_stopped:

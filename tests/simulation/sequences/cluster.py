@@ -198,6 +198,8 @@ class Cluster:
         self.current = self.program = None
         # The lowest number of voters that were up at a time, since a test has last set this.
         self.fewest_voters = 0
+        # The most leaders that have responded at one time.
+        self.most_leaders = 0
         self.starts, self.heartbeats, self.machines = [], {}, {}
         # All trainings and gauntlets that orchestrators have claimed.
         self.items = []
@@ -363,6 +365,7 @@ class Cluster:
         self.heartbeats.update((name, moment) for name in (*self.machines, MAC) if self.responds(name))
         self.fewest_voters = min(self.fewest_voters, self.count_voters())
         self.last_leader = next(iter(self.leaders()), self.last_leader)
+        self.most_leaders = max(self.most_leaders, len(self.leaders()))
         if moment >= self.next_gossip:
             self.next_gossip = moment + 30
             self._gossip()

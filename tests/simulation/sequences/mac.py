@@ -79,7 +79,7 @@ class Mac:
         self.version = f"{self.branch}@{self.head[:9]}"
         is_preferred = f"preferred_leader: {MAC}" in self.hosts_file.read_text()
         self.insists = is_preferred or self.variables["RINGRIFT_IS_COORDINATOR"] == "true"
-        cluster.mac_is_up, cluster.mac_leads = True, cluster.mac_leads or self.insists
+        cluster.mac_is_up, cluster.mac_leads = True, self.insists
 
     def _status(self):
         return None if self.variables is None else _launchd.Status(self.pid, self.variables)

@@ -15,6 +15,7 @@ if os.geteuid() != 0:
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _mac_restart
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import operating as simulation
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Run
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.mac import Mac
 
 pytestmark = pytest.mark.slow
@@ -83,11 +84,12 @@ def test_one_run_hands_leadership_to_the_mac(operator, mac, command, is_running)
     before, line = operator.processes(), f"{command} -e p2p_leader={MAC}"
     preview = operator.type(f"{line} --check")
     assert operator.cluster.leaders() == [NODE]
+    assert any("as a follower" in line for line in preview.plan_lines) != is_running
     run = operator.type(preview.report["next"]["command"])
     assert status(run) == "done", operator.transcript()
     assert {MAC, NODE} <= preview.report["changes"].keys()
     assert restarted_since(operator, before) == [NODE]
-    assert mac.started < operator.cluster.listener(NODE).started
+    assert operator.cluster.most_leaders == 1
     assert_only_leader(operator, MAC)
 
 
@@ -142,6 +144,66 @@ def test_the_former_leader_stays_if_the_macs_restart_fails(operator, mac, monkey
     run = operator.type(f"{RESTART} -e p2p_leader={NODE if leader == MAC else MAC}")
     assert status(run) == "failed", operator.transcript()
     assert_only_leader(operator, leader)
+
+
+@pytest.mark.parametrize("is_running", [True, False])
+@pytest.mark.parametrize("stays_down", [True, False])
+def test_the_former_leader_leads_again_if_the_mac_exits_as_the_leader(operator, mac, is_running, stays_down):
+    fail_over(operator, mac)
+    if is_running:
+        operator.type(RESTART)
+    cluster, load, exits = operator.cluster, mac.load, []
+
+    def load_and_exit():
+        load()
+        if mac.insists or (stays_down and exits):
+            exits.append(cluster.now)
+            cluster.mac_is_up, mac.pid = False, None
+
+    mac.load = load_and_exit
+    run = operator.type(f"{RESTART} -e p2p_leader={MAC}")
+    assert status(run) == "failed", operator.transcript()
+    assert f"rolled back {NODE}, so that it leads again" in run.report["problems"]
+    assert len(exits) == 1 + stays_down
+    assert cluster.responds(MAC) != stays_down
+    mac.load = load
+    operator.type(RESTART)
+    assert_only_leader(operator, NODE)
+    assert cluster.most_leaders == 1
+
+
+def test_the_leader_is_not_restarted_for_a_stopped_mac_that_does_not_start(operator, mac):
+    fail_over(operator, mac)
+    mac.load, before = lambda: None, operator.processes()
+    run = operator.type(f"{RESTART} -e p2p_leader={MAC}")
+    assert status(run) == "failed", operator.transcript()
+    assert f"{MAC} has not started as a follower" in " ".join(run.report["problems"])
+    assert operator.processes() == before
+    assert_only_leader(operator, NODE)
+
+
+def test_a_mac_that_has_waited_with_its_old_file_takes_over(operator, mac):
+    mac.keep_own_hosts_file()
+    fail_over(operator, mac)
+    mac.hosts_file.replace(operator.cluster.hosts_file)
+    mac.hosts_file.symlink_to(operator.cluster.hosts_file)
+    assert status(operator.type(f"{RESTART} -e p2p_leader={MAC}")) == "done", operator.transcript()
+    assert_only_leader(operator, MAC)
+    assert operator.cluster.most_leaders == 1
+
+
+@pytest.mark.parametrize("seconds", [0, 5])
+def test_ctrl_c_during_the_restart_of_the_former_leader_leaves_it_leading(operator, mac, seconds):
+    fail_over(operator, mac)
+    cluster, line = operator.cluster, f"{RESTART} -e p2p_leader={MAC}"
+    run = Run(cluster, simulation.parse(line), ("orchestrator_service", 0, seconds)).execute()
+    assert run.report is None
+    cluster.sleep(300)
+    assert cluster.leaders() == [NODE]
+    cluster.sleep(3600)
+    assert status(operator.type(line)) == "done", operator.transcript()
+    assert_only_leader(operator, MAC)
+    assert cluster.most_leaders == 1
 
 
 @pytest.mark.parametrize("line", ["diagnose.yml", "stabilize.yml", "stabilize.yml --check", "update.yml -l lambda-3"])

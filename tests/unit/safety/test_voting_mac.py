@@ -101,6 +101,7 @@ def test_the_voters_that_a_takeover_starts_go_first(scene, events, words):
     assert status(scene.type(words)) == "done", scene.operator.transcript()
     assert scene.cluster.leaders() == [MAC]
     assert f"preferred_leader: {MAC}\n" in scene.cluster.hosts_file.read_text()
+    assert scene.cluster.most_leaders == 1 + ("mac_wakes" in events)
     scene.assert_quorum_was_kept()
 
 

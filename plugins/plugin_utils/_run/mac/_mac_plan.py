@@ -19,7 +19,15 @@ from ..._base._request import Playbook
 from ..._diagnosis import _mac_commands
 from ..._facts import _facts, _features, _version_text
 from ..._findings import _catalogue
-from ..._records._run_types import HostsSource, MacObstacle, MacPlan, RunPlan, skipped_at_once, voters_needed
+from ..._records._run_types import (
+    HostsSource,
+    MacObstacle,
+    MacPlan,
+    RunPlan,
+    leader_before_mac,
+    skipped_at_once,
+    voters_needed,
+)
 from ..._report import _job_text, _request
 from ..._topology._needed_voters import VOTERS_BESIDE_FIRST_LEADER
 from ..plan import _commits, _job_risks, _run_plan, _work_limits
@@ -447,6 +455,8 @@ def with_macs(run_plan: RunPlan, macs: dict[str, MacPlan], request: MacRequest, 
     run_plan = {**run_plan, "macs": macs}
     if name := due(run_plan):
         mac = macs[name]
+        if mac["pid"] is None and (leader := leader_before_mac(run_plan)):
+            run_plan["mac_handover"] = {**run_plan["mac_handover"], "follows": leader}
         if mac["led"] or mac["hands_over"]:
             run_plan = _job_risks.with_leader_restart(run_plan, survey, changes_leader=bool(mac["hands_over"]))
         return run_plan
@@ -476,6 +486,9 @@ def lines(run_plan: RunPlan) -> list[str]:
             role = {name: " as the leader", None: ""}.get(mac["leader"], f" as a follower of {mac['leader']}")
             verb = "restart" if mac["pid"] else "start"
             label, when = _place(run_plan)
+            if "mac_handover" in run_plan and (followed := run_plan["mac_handover"].get("follows")):
+                texts.append(f"first    start {name} as a follower of {followed}")
+                verb = "restart"
             texts.append(f"{label:<8} {verb} {name}{role}{when}, {mac['reason']}")
             if mac["commit"] and mac["head"] and mac["head"] != mac["commit"]:
                 texts.append(f"code     {name}: from {_request.short(mac['head'])} to {_request.short(mac['commit'])}")

@@ -35,6 +35,8 @@ class Order(t.TypedDict):
     name: str
     plan: MacPlan
     hosts_content: str
+    # The hosts file that the Mac gets if it fails to take over from a leader that has stepped down for it.
+    fallback_hosts_content: t.NotRequired[str]
     policy: BusyPolicy
     run_id: str
     lock: str
@@ -101,12 +103,12 @@ class _Restart:
         obstacle = _mac_plan.checkout_obstacle(self.name, checkout, commit) if checkout and commit else None
         if obstacle:
             return {"changed": False, "done": [], "obstacle": obstacle}
-        edits, was_running = self.planned_edits(), self._pid() is not None and not self.was_waiting
+        edits, former_pid = self.planned_edits(), None if self.was_waiting else self._pid()
         try:
             if checkout and commit and checkout.position != "same":
                 (_mac_code.fast_forward if checkout.position == "behind" else _mac_code.move_back)(folder, commit)
                 self.moved = checkout
-            if self.moved or (was_running and self.agent.program):
+            if self.moved or (former_pid and self.agent.program):
                 _mac_code.check_imports(self.agent)
             jobs = _local_processes.jobs(self._stopped_pids(edits), _local_processes.listing())
             if obstacle := _mac_plan.job_obstacle(self.name, jobs, self.order["policy"]):
@@ -124,7 +126,7 @@ class _Restart:
             os.utime(_local_mac.hosts_file_of(self.agent))
         head = checkout.head if checkout else None
         self.done += [edit.description for edit in edits]
-        self.done += _mac_plan.steps({**self.plan, "head": head, "pid": self.plan["pid"] if was_running else None})
+        self.done += _mac_plan.steps({**self.plan, "head": head, "pid": former_pid})
         return {"changed": True, "done": self.done}
 
     def planned_edits(self) -> list[_mac_files.Edit]:
@@ -233,6 +235,10 @@ class _Restart:
             for edit in self.edits:
                 _mac_files.revert(edit, self.order["run_id"])
             undone.append("its files were restored")
+        if content := self.order.get("fallback_hosts_content"):
+            # Gossip may have brought the file that prefers the Mac, with which its next start would lead.
+            path = _local_mac.hosts_file_of(self.agent)
+            _mac_files.apply(_mac_files.Edit(path, content.encode(), "", time.time()), self.order["run_id"])
         if self.moved:
             _mac_code.undo_move(self.moved, str(self.plan["commit"]))
             undone.append(f"its checkout is back on {self.moved.head[:7]}")

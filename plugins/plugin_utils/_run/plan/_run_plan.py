@@ -26,7 +26,7 @@ from ..._records._run_types import (
     RunPlan,
     VotersPart,
     WorkPart,
-    voters_before_mac,
+    nodes_before_mac,
 )
 from ..._records._types import SavedPlan
 from ..._topology import _raft, _wave_order
@@ -302,11 +302,11 @@ def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> Run
 
 
 def _with_mac_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
-    """Place the Mac's restart among the nodes' work. The new leader goes first, and the former one follows it."""
+    """Place the Mac's restart among the nodes' work. The Mac only becomes a leader once no node is one."""
     name = survey.mac_move.name if survey.mac_move else survey.first_mac
     if not (name and run_plan["act"]):
         return run_plan
-    handover = MacHandover(name=name, after=None, awaited_voters=[])
+    handover = MacHandover(name=name, after=None, awaited=[])
     run_plan = {**run_plan, "mac_handover": handover, "lease": True}
     if not survey.first_mac:
         handover["after"] = run_plan["successor"] if "handover" in run_plan else None
@@ -318,22 +318,25 @@ def _with_mac_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) ->
     down = set(chosen.diagnosis["work"]["down"]).intersection(survey.voters)
     started = [node for node in others[0] if node in down] if others else []
     alive = chosen.diagnosis["state"]["quorum"]["alive_ids"]
-    if (
-        started
-        and name in alive
-        and not guard.has_enough_voters(name, alive, [survey.voters], run_plan["voters_needed"])
-    ):
-        handover["after"], handover["awaited_voters"] = started[0], started
+    has_enough_voters = guard.has_enough_voters(name, alive, [survey.voters], run_plan["voters_needed"])
+    if started and name in alive and not has_enough_voters:
+        handover["after"], handover["awaited"] = started[0], started
     if not former:
         return run_plan
     first = 1 if started else 0
     waves = [*others[:first], *([node] for node in former), *others[first:]]
-    return {**run_plan, "handover": {"former": former, "hosts_file": None}, "waves": waves}
+    hosts_file = None
+    if name not in survey.leaders:
+        last = former[-1]
+        handover["after"], handover["awaited"] = last, [*handover["awaited"], *former]
+        requests = _leader_rollback.hosts_file_requests({last: chosen.nodes[last]}, survey.text.decode(), last)
+        hosts_file = requests.get(last)
+    return {**run_plan, "handover": {"former": former, "hosts_file": hosts_file}, "waves": waves}
 
 
 def _with_deferred_leader(run_plan: RunPlan, survey: Survey) -> RunPlan:
     """Keep the former leader in the operator's file if the new one only takes over in or after a wave."""
-    takes_over_later = run_plan["successor"] or voters_before_mac(run_plan)
+    takes_over_later = run_plan["successor"] or nodes_before_mac(run_plan)
     if run_plan["preferred_leader"] and takes_over_later and not survey.inputs.check_mode:
         return {**run_plan, "former_preference": survey.former_preference}
     return run_plan

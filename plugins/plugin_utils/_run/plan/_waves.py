@@ -12,7 +12,14 @@ from ..._base._outcome import NodeOutcome, OutcomeStatus
 from ..._base._task_results import FailedStep, RestartResult
 from ..._findings._catalogue import SEVERE
 from ..._records._job_types import DelayedNode, ReportedJobs
-from ..._records._run_types import RestartRecord, RunPlan, keeps_planned_order, voters_before_mac, voters_needed
+from ..._records._run_types import (
+    RestartRecord,
+    RunPlan,
+    former_leaders,
+    keeps_planned_order,
+    nodes_before_mac,
+    voters_needed,
+)
 from ..._records._types import Remaining
 from ..._topology import _wave_order
 from .._state import RunState
@@ -146,7 +153,8 @@ def _after_wave(state: RunState, wave: WaveHistory) -> tuple[str | None, bool, s
     """Return the leader, whether the voters agree on it, and the live voters after a wave."""
     leader, agreed, alive = wave["leader"], wave["leader_agreed"], set(wave["alive"])
     had_quorum = state.plan["before"]["state"]["quorum"]["ok"]
-    if has_restarted_mac(state) and state.plan["mac_handover"]["name"] in state.plan["voters"]:
+    has_started_mac = has_restarted_mac(state) or state.mac_join.get("changed")
+    if has_started_mac and state.plan["mac_handover"]["name"] in state.plan["voters"]:
         alive.add(state.plan["mac_handover"]["name"])
     for name in wave["nodes"]:
         reported = state.outcome(name).restart.get("leader")
@@ -205,9 +213,12 @@ def stop_reason(state: RunState) -> str:
     if not reason and successor and (successor in failed or _is_kept_for_jobs(state.outcome(successor))):
         # The former leader must not step down now, and Raft must stay on.
         return f"the new leader {successor} was not restarted"
-    for name in () if reason else voters_before_mac(state.plan):
+    for name in () if reason else nodes_before_mac(state.plan):
         if name in failed or _is_kept_for_jobs(state.outcome(name)):
-            return f"the voter {name} was not started, so {state.plan['mac_handover']['name']} must not stop"
+            mac = state.plan["mac_handover"]["name"]
+            if name in former_leaders(state.plan):
+                return f"{name} has not stepped down, so {mac} must not take over"
+            return f"the voter {name} was not started, so {mac} must not stop"
     return reason or mac_failure(state)
 
 

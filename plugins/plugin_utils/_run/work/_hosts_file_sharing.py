@@ -10,7 +10,7 @@ a new leader once that has taken over, and the nodes only get a change of leader
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._node import hosts_digest
 from ..._base._outcome import OutcomeStatus
-from ..._records._run_types import voters_before_mac
+from ..._records._run_types import nodes_before_mac
 from .._state import RunState
 from ..plan import _waves
 from . import _handover
@@ -21,12 +21,18 @@ def _has_restarted(state: RunState, name: str) -> bool:
     return outcome.status is OutcomeStatus.DONE and bool(outcome.restart)
 
 
+def _may_have_gossiped(state: RunState, name: str) -> bool:
+    """Return whether the node may have run with the hosts file that names the new leader."""
+    outcome = state.outcome(name)
+    return _has_restarted(state, name) or bool(outcome.failure) or outcome.status is OutcomeStatus.REVERTED
+
+
 def final_leader(state: RunState) -> str | None:
     """Return the `preferred_leader` that the operator's file gets now, if the run has deferred that edit."""
     run_plan = state.plan
     if "former_preference" not in run_plan or not state.hosts_edit.get("backup_file"):
         return None
-    if voters_before_mac(run_plan):
+    if nodes_before_mac(run_plan):
         return run_plan["mac_handover"]["name"] if _waves.has_restarted_mac(state) else run_plan["former_preference"]
     successor = str(run_plan["successor"])
     if state.outcome(successor).status is OutcomeStatus.UNKNOWN:
@@ -40,7 +46,7 @@ def _has_changed_roles(state: RunState) -> bool:
     run_plan, successor = state.plan, state.plan["successor"]
     if successor and (not _has_restarted(state, successor) or _handover.remaining_leaders(state)):
         return False
-    if voters_before_mac(run_plan) and not _waves.has_restarted_mac(state):
+    if nodes_before_mac(run_plan) and not _waves.has_restarted_mac(state):
         return False
     voters = {*run_plan["voters"], *run_plan["former_voters"]} if run_plan["former_voters"] or state.recovers else set()
     planned = {name for wave in run_plan["waves"] for name in wave}
@@ -59,7 +65,7 @@ def requests(state: RunState, content: str, digest: str, modified: float) -> dic
     preferred = hosts_digest.preferred_leader(content)
     request = HostsFileRequest(path="", content=content, preferred_leader=preferred, modified=modified)
     if not _has_changed_roles(state):
-        has_spread = any(_has_restarted(state, name) or state.outcome(name).failure for name in _waves.had_turn(state))
+        has_spread = any(_may_have_gossiped(state, name) for name in _waves.had_turn(state))
         if not (has_spread and final_leader(state) and final_leader(state) != run_plan["successor"]):
             return {}
         # With a new date, it replaces the copies that name a leader that has not taken over.

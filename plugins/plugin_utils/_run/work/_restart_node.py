@@ -8,10 +8,16 @@ import typing as t
 
 from ....module_utils._generation.restored_state import Retained
 from ....module_utils._service import busy
-from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePolicy, RestoreOptions, ServiceOptions
+from ....module_utils._service.operation import (
+    STEPS_BEFORE_CHANGE,
+    FailurePolicy,
+    LeaderChange,
+    RestoreOptions,
+    ServiceOptions,
+)
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult, RestartResult, TaskResult
-from ..._records._run_types import NodeWork, RollbackTarget, former_leaders, voters_needed
+from ..._records._run_types import NodeWork, RollbackTarget, RunPlan, former_leaders, leader_before_mac, voters_needed
 from ..._report import _job_text
 from .._state import RunState
 from .._types import Wave
@@ -38,15 +44,16 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
     is_first_start = bool(run_plan.get("is_new_cluster"))
     shares_wave = shares_wave and not is_first_start
     handover = run_plan.get("handover")
-    takes_over = handover is not None and name == run_plan["successor"]
+    leader_change = _part_in_handover(run_plan, name)
+    may_fall_back = leader_change in ("takes_over", "gives_way")
     endpoints, listed = run_plan["endpoints"], [*run_plan["voters"], *run_plan["former_voters"]]
     if len(run_plan["voters"]) == 1:
         # The gate only accepts the evidence of voters, so it does not query the witnesses of an only voter.
         endpoints = {other: addresses for other, addresses in endpoints.items() if other in listed}
     return {
         **work["service"],
-        "leader_change": "takes_over" if takes_over else "steps_down" if name in former_leaders(run_plan) else None,
-        "fallback_hosts_file": handover["hosts_file"] if handover and takes_over else None,
+        "leader_change": leader_change,
+        "fallback_hosts_file": handover["hosts_file"] if handover and may_fall_back else None,
         "watchdogs": work["rivals"] or "leave",
         "unless_responding": work["only_unresponsive"] or (shares_wave and not unguarded and not work["back"]),
         "guard": "first_start" if is_first_start else "auto",
@@ -77,6 +84,17 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
         # The pause that the node had when the run began.
         "ended_pause": observation["pause"] if observation else None,
     }
+
+
+def _part_in_handover(run_plan: RunPlan, name: str) -> LeaderChange | None:
+    if "handover" not in run_plan:
+        return None
+    if name == run_plan["successor"]:
+        return "takes_over"
+    if name == leader_before_mac(run_plan):
+        return "gives_way"
+    has_new_leader = leader_before_mac(run_plan) is None
+    return "steps_down" if has_new_leader and name in former_leaders(run_plan) else None
 
 
 class NodeRestart(NodeSteps):

@@ -8,6 +8,8 @@ from ....module_utils._service.operation import ServiceOptions
 from ..._base import _changes
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult
+from ..._records._run_types import leader_before_mac
+from ..._topology._needed_voters import VOTERS_BESIDE_FIRST_LEADER
 from .._state import RunState
 from .._types import Wave
 from ..calls._modules import node_config
@@ -25,6 +27,9 @@ def revert_options(state: RunState, name: str, last: Wave) -> ServiceOptions:
     # The jobs in the plan were those of the process before the restart.
     options.update({"urgent": True, "assumed_jobs": [], "leader_change": None, "fallback_hosts_file": None})
     options["voters_needed"] = options["voters_needed"] or state.plan["voters_needed"]
+    if name == leader_before_mac(state.plan):
+        # The Mac may be down, and no node leads until this one does.
+        options["voters_needed"] = VOTERS_BESIDE_FIRST_LEADER
     return {**options, "service_files": {}, "watchdogs": "leave" if options["watchdogs"] == "leave" else "pause"}
 
 
@@ -33,7 +38,7 @@ class NodeRevert(NodeRestart):
 
     # The other nodes still use the token from before this run.
     RETAINED = ()
-    # The hosts file that a reverted new leader gets instead of its own old copy.
+    # The hosts file that the reverted node of a change of leader gets instead of its own old copy.
     hosts_file: HostsFileRequest | None = None
 
     def run(self) -> None:

@@ -13,7 +13,7 @@ from ..._base import _command, _text
 from ..._base._outcome import OutcomeStatus, StartedProcess
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Trait
-from ..._records._run_types import RunPlan, former_leaders
+from ..._records._run_types import RunPlan, former_leaders, leader_before_mac
 from .._state import RunState
 from .._types import Confirmation
 from ..plan import _pulled_commit, _waves
@@ -100,11 +100,13 @@ def reverting_waves(state: RunState) -> list[list[str]]:
     """Return the waves that revert a change with which a node has not stayed up. Such nodes go first.
 
     A run that changes who leads or votes only stops, because undoing that needs the checks of a rollback. But a new
-    leader is reverted if the former one has not stepped down.
+    leader is reverted if the former one has not stepped down, and a former one if the Mac has not taken over.
     """
     run_plan = state.plan
     if _leads_as_second(state):
         return [[str(run_plan["successor"])]]
+    if former := _stepped_down_in_vain(state):
+        return [[former]]
     last, crashed = state.last_wave, crashed_nodes(state)
     changes_roles = run_plan["successor"] or run_plan["preferred_leader"] or run_plan["former_voters"]
     if not (last and crashed) or changes_roles or run_plan.get("recovering"):
@@ -128,6 +130,14 @@ def _leads_as_second(state: RunState) -> bool:
         return False
     has_exited = state.outcome(successor).failure.get("failed_at") == "exit"
     return (successor in started_processes(state) or has_exited) and _has_new_files(state, successor)
+
+
+def _stepped_down_in_vain(state: RunState) -> str | None:
+    """Return the leader that has stepped down for a Mac that has not taken over, if the run can revert it."""
+    name = leader_before_mac(state.plan)
+    if name is None or not _waves.mac_failure(state):
+        return None
+    return name if name in started_processes(state) and _has_new_files(state, name) else None
 
 
 def _has_new_files(state: RunState, name: str) -> bool:
@@ -160,6 +170,8 @@ def describe_reverts(state: RunState) -> list[str]:
     former, successor = _handover.remaining_leaders(state), state.plan["successor"]
     if former and successor in reverted:
         return [f"rolled back {successor}, because {_text.join_names(former)} still leads"]
+    if leader_before_mac(state.plan) in reverted and _waves.mac_failure(state):
+        return [f"rolled back {leader_before_mac(state.plan)}, so that it leads again"]
     if not (crashed and reverted):
         return []
     return [f"rolled back {_text.join_names(reverted)}, which had the same change as {_text.join_names(crashed)}"]

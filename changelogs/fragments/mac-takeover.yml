@@ -1,0 +1,2 @@
+bugfixes:
+  - The Mac only takes over after the leading node has stepped down, so the two never lead at the same time. If the Mac then fails, that node leads again.
