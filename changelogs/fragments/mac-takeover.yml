@@ -1,2 +1,3 @@
 bugfixes:
   - The Mac only takes over after the leading node has stepped down, so the two never lead at the same time. If the Mac then fails, that node leads again.
+  - An installation also skips an extra package source that a requirements file names, if it does not respond.

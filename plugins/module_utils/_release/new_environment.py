@@ -34,6 +34,8 @@ from .repository import Repository
 _TIMEOUT = 300.0
 _CONSTRAINTS = "ringrift-p2p-constraints.txt"
 _TORCH = re.compile(r"(torch|torchvision)\s*($|[\[<>=!~@;])(=\s*(?P<pin>[0-9.]+[0-9])\s*($|[;-]))?", re.IGNORECASE)
+# A line of a requirements file that adds a remote source. Only an installer expands variables in its URL.
+_EXTRA_SOURCE = re.compile(r"(?P<option>--extra-index-url|--find-links|-f)[\s=]*(?P<url>https?://[^\s$]+)\Z")
 _INCLUDE = re.compile(r"(?:-(r|c)\s*|--(r)equirement[\s=]+|--(c)onstraint[\s=]+)(\S+)")
 
 
@@ -151,9 +153,10 @@ def build(store: pathlib.Path, recipe: Recipe) -> Environment:
         shutil.rmtree(store / "tmp", ignore_errors=True)
         (store / "tmp").mkdir()
         stated = pip_settings.read()
-        dead = uv.dead_sources(stated)
-        skipped = [secrets.mask_text(f"{stated.describe(source)}: {error}") for source, error in dead.items()]
-        settings = stated.without(dead)
+        listed = _with_extra_sources(stated, recipe.packages)
+        dead = uv.dead_sources(listed)
+        skipped = [secrets.mask_text(f"{listed.describe(source)}: {error}") for source, error in dead.items()]
+        settings, recipe = stated.without(dead), recipe._replace(packages=_without_sources(recipe.packages, dead))
         variables = {**uv.variables(store, settings), "TMPDIR": str(store / "tmp")}
         try:
             device = _Builder(path, recipe, base, settings, Programs(lock, variables)).build()
@@ -164,6 +167,23 @@ def build(store: pathlib.Path, recipe: Recipe) -> Environment:
         _write_lines(path / f"{BASE_PYTHON}.new", [base["path"] if base else str((path / "bin/python").resolve())])
         (path / f"{BASE_PYTHON}.new").replace(path / BASE_PYTHON)
     return Environment(path, recipe.gpus["are_needed"] and device != "cuda", skipped)
+
+
+def _with_extra_sources(settings: pip_settings.PipSettings, packages: Packages) -> pip_settings.PipSettings:
+    """Return the settings with the sources that the requirements add to them."""
+    indexes, links, origins = list(settings.indexes), list(settings.find_links), dict(settings.origins)
+    for source in filter(None, map(_EXTRA_SOURCE.match, [*packages.requirements, *packages.constraints])):
+        (indexes if source["option"] == "--extra-index-url" else links).append(source["url"])
+        origins.setdefault(source["url"], "set in the requirements")
+    return settings._replace(indexes=indexes, find_links=links, origins=origins)
+
+
+def _without_sources(packages: Packages, urls: t.Container[str]) -> Packages:
+    def is_kept(line: str) -> bool:
+        source = _EXTRA_SOURCE.match(line)
+        return source is None or source["url"] not in urls
+
+    return Packages(*(list(filter(is_kept, lines)) for lines in packages))
 
 
 def _with_sources(error: InstallationError, settings: pip_settings.PipSettings) -> InstallationError:

@@ -187,6 +187,13 @@ def test_a_dead_extra_index_is_skipped_and_reported(machine, configure):
     assert note.startswith(f"skipped the package source http://127.0.0.1:1/simple (set in {machine.folder}/pip.conf): ")
 
 
+@pytest.mark.parametrize("option", ["--extra-index-url ", "--extra-index-url=", "-f ", "--find-links "])
+def test_a_dead_source_in_the_requirements_is_skipped_and_reported(machine, option):
+    revision = machine.commit({"requirements.txt": f"{option}{DEAD}\n-r more.txt\nnumpy\n"})
+    (_installed, note) = must_succeed(machine.install(revision=revision))["done"]
+    assert note.startswith("skipped the package source http://127.0.0.1:1/simple (set in the requirements): ")
+
+
 def test_a_package_that_only_the_dead_main_index_has_is_a_network_error(machine, configure):
     configure(index_url=DEAD, find_links=machine.index)
     result = machine.install(revision=machine.commit({"requirements.txt": "missing\n"}))
