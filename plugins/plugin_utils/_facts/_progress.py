@@ -103,8 +103,14 @@ def describe_results(results: Results) -> str:
     elif results["promotions"] == 0:
         parts.append("no promotion")
     if (hours := results["hours"]) is not None:
-        parts.append(f"{round(hours, 1 if hours < 10 else 0):g} h of training")
+        parts.append(f"{_rough_duration(hours)} of training")
     return ", ".join(parts)
+
+
+def _rough_duration(hours: float) -> str:
+    if hours < 1:
+        return f"{max(1, round(hours * 60))} min"
+    return f"{round(hours, 1 if hours < 10 else 0):g} h"
 
 
 def stage_of(work: WorkFolder) -> str | None:

@@ -55,6 +55,14 @@ def test_the_line_has_all_figures(tmp_path):
     )
 
 
+@pytest.mark.parametrize(
+    ("hours", "text"), [(0.0, "1 min"), (0.04, "2 min"), (0.99, "59 min"), (1.0, "1 h"), (2.54, "2.5 h")]
+)
+def test_a_training_of_less_than_an_hour_is_shown_in_minutes(hours: float, text: str) -> None:
+    results = {**_progress.results(1, None), "hours": hours}
+    assert _progress.describe_results(results) == f"{text} of training"
+
+
 @pytest.mark.parametrize(("waited", "left"), [(0, 148), (1, 147), (4, 144), (100, 144)])
 def test_an_overdue_iteration_does_not_shorten_the_following_ones(tmp_path, waited, left):
     now = end_of(TEN) + waited * HOUR
