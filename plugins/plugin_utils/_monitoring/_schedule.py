@@ -10,6 +10,7 @@ import shlex
 import typing as t
 
 from .._base import _ansible_warnings, _booleans
+from .chat._terminal import LOCATING_VARIABLES
 
 LABEL = "ringrift.p2p.check"
 LOG = "p2p-checks.log"
@@ -20,16 +21,7 @@ COPY_VARIABLE, COPY_SHARE = "P2P_COPY_SECONDS", 0.45
 # macOS denies background jobs these folders of the user's home.
 PRIVATE_FOLDERS = ("Desktop", "Documents", "Downloads")
 # A scheduler starts with an empty environment.
-KEPT_VARIABLES = (
-    "ANSIBLE_CONFIG",
-    "ANSIBLE_COLLECTIONS_PATH",
-    "ANSIBLE_INVENTORY",
-    "ANSIBLE_INVENTORY_ENABLED",
-    "ANSIBLE_VAULT_PASSWORD_FILE",
-    "P2P_DISTRIBUTED_HOSTS",
-    "SSL_CERT_DIR",
-    "SSL_CERT_FILE",
-)
+KEPT_VARIABLES = (*LOCATING_VARIABLES, "SSL_CERT_DIR", "SSL_CERT_FILE")
 # Earlier releases wrote the cron line with Ansible's module, which puts this line above it.
 CRON_MARKER = "#Ansible: ringrift.p2p check"
 _RUNS_CHECK = re.compile(r"\s*[^#\s].*(ringrift\.p2p\.diagnose|playbooks/diagnose\.yml)")

@@ -9,6 +9,15 @@ import posixpath
 import shlex
 import typing as t
 
+# These tell Ansible where its configuration, the collection and the cluster are. None of them holds a secret.
+LOCATING_VARIABLES = (
+    "ANSIBLE_CONFIG",
+    "ANSIBLE_COLLECTIONS_PATH",
+    "ANSIBLE_INVENTORY",
+    "ANSIBLE_INVENTORY_ENABLED",
+    "ANSIBLE_VAULT_PASSWORD_FILE",
+    "P2P_DISTRIBUTED_HOSTS",
+)
 _ANSIBLE_PROGRAMS = ("ansible", "ansible-playbook")
 
 

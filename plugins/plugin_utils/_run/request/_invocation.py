@@ -15,17 +15,8 @@ import sys
 from ansible import constants as C
 from ansible import context
 
-from ..._monitoring.chat._terminal import Terminal
+from ..._monitoring.chat._terminal import LOCATING_VARIABLES, Terminal
 
-# These tell Ansible where its configuration, the collection and the cluster are. None of them holds a secret.
-LOCATING_VARIABLES = (
-    "ANSIBLE_CONFIG",
-    "ANSIBLE_COLLECTIONS_PATH",
-    "ANSIBLE_INVENTORY",
-    "ANSIBLE_INVENTORY_ENABLED",
-    "ANSIBLE_VAULT_PASSWORD_FILE",
-    "P2P_DISTRIBUTED_HOSTS",
-)
 COLLECTION_PREFIX = "ringrift.p2p."
 _PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
 
