@@ -362,6 +362,34 @@ def test_the_hook_comes_before_the_script_s_commands_and_beside_the_orchestrator
     assert on_start_edit.edit(startup.with_hook(managed), "/etc/ringrift/on-start").text == startup.with_hook(managed)
 
 
+@pytest.fixture
+def unit_entry(node: Node, monkeypatch: pytest.MonkeyPatch) -> records.Entry:
+    """Return the entry for a machine with systemd, whose files are in the test's folder."""
+    for name in ("UNIT_FILE", "BOOT_LINK", "SCRIPT"):
+        monkeypatch.setattr(startup, name, str(node.base / name))
+    for name in ("NEEDRESTART_FOLDER", "NEEDRESTART_EXCEPTION"):
+        monkeypatch.setattr(startup, name, getattr(startup, name).replace("/etc", str(node.base), 1))
+    monkeypatch.setattr(startup, "_run", lambda *_argv: None)
+    return {**node.entry, "hooks": []}
+
+
+def test_needrestart_spares_the_runner_until_the_training_is_removed(node: Node, unit_entry: records.Entry) -> None:
+    (node.base / "needrestart").mkdir()
+    startup.enable(unit_entry)
+    (exception,) = (node.base / "needrestart/conf.d").glob("*.conf")
+    (pattern,) = re.findall(r"^\$nrconf\{override_rc\}\{qr\((.+)\)\} = 0;$", exception.read_text(), re.MULTILINE)
+    assert re.search(pattern, startup.UNIT)
+    startup.disable(unit_entry)
+    assert not exception.exists()
+
+
+def test_a_machine_without_needrestart_gets_no_exception(node: Node, unit_entry: records.Entry) -> None:
+    startup.enable(unit_entry)
+    assert not (node.base / "needrestart").exists()
+    startup.disable(unit_entry)
+    assert not Path(startup.UNIT_FILE).exists()
+
+
 def test_the_sample_of_the_stored_format_opens_and_a_later_one_is_refused():
     sample = json.loads(SAMPLE.read_text())
     entry = records.entry_of(json.dumps(sample["entry"]))
