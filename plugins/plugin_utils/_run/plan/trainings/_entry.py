@@ -19,6 +19,7 @@ from ...._base._host import Host
 from ...._desired._node_settings import DEFAULT_HOOKS
 from ...._desired._types import NodeSettings
 from ...._records._training_types import Fallback
+from ...request._controller import Code
 from .. import _environments, _installation
 from .._survey import Survey
 from ._holders import Holder
@@ -40,7 +41,7 @@ def desired(survey: Survey, training: Training, settings: NodeSettings, holder: 
     """Return the entry and its installation, or None if no code is known. `holder` is given if the training stays."""
     observation, host = survey.observations[training.node], survey.cluster["hosts"][training.node]
     current = holder.entry if holder else None
-    code = _installation.code_of(observation) or _installation.cluster_code(survey)
+    code = code_for(survey, training.node)
     commit = _commit(survey, training, settings, code.commit if code else None, current)
     repository = _installation.split_credential(settings["repository"] or (code.origin["url"] if code else ""))[0]
     if not (commit and (repository or current)):
@@ -82,6 +83,13 @@ def desired(survey: Survey, training: Training, settings: NodeSettings, holder: 
         "gpus": {**_environments.gpus(host, observation), "are_needed": bool(gpus)},
     }
     return Desired(entry, installation, own)
+
+
+def code_for(survey: Survey, node: str) -> Code | None:
+    """Return the code for a node's training. Without a cluster, no run updates a checkout that the machine has."""
+    if not survey.has_cluster and survey.inputs.controller.code:
+        return survey.inputs.controller.code
+    return _installation.code_of(survey.observations[node]) or _installation.cluster_code(survey)
 
 
 def _commit(

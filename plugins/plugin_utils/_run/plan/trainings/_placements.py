@@ -6,7 +6,6 @@
 from ...._diagnosis.node import _gpus
 from ...._findings._advice import ObstacleName
 from ...._records._training_types import Placement
-from .. import _installation
 from . import _entry, _obstacles, _stops, _updates, _wording
 from ._entry import Desired
 from ._planning import Planning
@@ -30,7 +29,7 @@ def plan(planning: Planning, training: Training) -> None:
     obstacles = _obstacles.of_placement(planning, training)
     if not (obstacles or desired or _is_being_installed(planning, node)):
         obstacles = [_NO_CODE if settings else f"{node} has no RingRift"]
-    code = _installation.cluster_code(planning.survey)
+    code = _entry.code_for(planning.survey, node) if desired else None
     if desired and code and code.problem and desired.entry["version"]["commit"] == code.commit:
         obstacles.append(code.problem)
     if obstacles:

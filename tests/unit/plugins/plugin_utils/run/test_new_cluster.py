@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The plan for a cluster whose machines are all empty, and for the pass that starts them."""
 
+import typing as t
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process import fingerprint
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch
@@ -10,6 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._request import
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _features
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_file, _report, _result
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._controller import Code, Controller, LocalLeader
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request._saved_trainings import SavedTrainings, Sources
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _fulfilment
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.steps import _write_report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _second_pass
@@ -303,3 +306,27 @@ def test_the_url_that_the_operator_has_to_replace_is_shown(rented):
     refusals = set_up(rented, hosts(MAC), CONTROLLER._replace(leader=THIS_MAC, code=None))["refusals"]
     assert "/ringrift/ai-service" in refusals[1]
     assert "Run `ansible-playbook ringrift.p2p.setup -e orchestrator_repository=<url>`" in refusals[1]
+
+
+def plan_training_beside_a_checkout(observed: dict[str, t.Any], code: Code) -> dict[str, t.Any]:
+    """Return the plan for one machine without a cluster, on which the operator has cloned another commit."""
+    install(observed, GPU)[GPU]["observation"]["orchestrator"].update(origin=CODE.origin, base_python=None)
+    entry = {"node": GPU, "source": "a", "is_series": False, "iterations": 5, "options": [], "revision": ""}
+    point = {**healthy.STARTING_POINT, "kind": "network", "path": "/a"}
+    saved = SavedTrainings(sources={"lane": Sources(None, point, None)})
+    text = f"hosts:\n  {GPU}: {{ssh_host: 192.0.2.1, gpu: RTX 4090}}\n"
+    inputs = {"settings": {"p2p_trainings": {"lane": entry}}, "trainings": saved}
+    plan = set_up({GPU: observed[GPU]}, text, CONTROLLER._replace(code=code), "stabilize", **inputs)
+    assert not plan["before"]["has_cluster"]
+    return plan["trainings"]
+
+
+def test_a_training_without_a_cluster_gets_the_controllers_commit(rented: dict[str, t.Any]) -> None:
+    plan = plan_training_beside_a_checkout(rented, CODE._replace(commit="b" * 40))
+    assert plan["starts"][GPU]["entry"]["version"]["commit"] == "b" * 40
+
+
+def test_a_training_without_a_cluster_needs_a_pushed_commit(rented: dict[str, t.Any]) -> None:
+    plan = plan_training_beside_a_checkout(rented, CODE._replace(commit="b" * 40, problem="it is not pushed"))
+    assert not plan["starts"]
+    assert "it is not pushed" in plan["lines"][0]
