@@ -128,6 +128,8 @@ def test_the_next_machine_continues_with_what_has_last_worked(started, change, i
     started.declare(started.second, options=options)
     run = started.play(f"stabilize -e p2p_gone={started.first}" if is_lost else AT_ONCE)
     assert "with the options that last worked" in run.text
+    commits = f"its commit changes to {started.cluster.newest_commit[:7]} (was {old[:7]})"
+    assert (commits in run.text) is (change == "commit")
     started.iterate()
     assert [row["git_sha"] for row in started.rows(started.second)] == [old[:9]] * 3
     assert loop_findings(started.check()) == [(started.second, "training_rejected")]

@@ -96,6 +96,11 @@ def _add_start(planning: Planning, training: Training, desired: Desired | None) 
         _stops.plan_handover(planning, holder, node, at_once)
     for line in _wording.start(training, planning.survey.inputs):
         planning.add_line(name, line)
+    fallback = _entry.fallback(training, desired) if desired else None
+    if desired and fallback:
+        commit, former = desired.entry["version"]["commit"], fallback["version"]["commit"]
+        if commit != former:
+            planning.add_line(name, f"its commit changes to {commit[:7]} (was {former[:7]})")
     gpus = _gpus.count(planning.checked[node], planning.survey.cluster["hosts"][node])
     if gpus and gpus["total"] > 1:
         planning.add_line(name, f"a training uses one GPU, so {gpus['total'] - 1} on {node} will be idle")
@@ -108,7 +113,7 @@ def _add_start(planning: Planning, training: Training, desired: Desired | None) 
         return
     placement: Placement = {
         "point": training.point,
-        "fallback": _entry.fallback(training, desired),
+        "fallback": fallback,
         "former_placement": training.placement,
         "former_node": holder.node if holder else "",
         "needs_trial": holder is not None and (holder.node != node or (training.is_corrected and holder.is_running)),
