@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
 import pathlib
 import plistlib
@@ -225,6 +226,9 @@ def test_the_agent_is_loaded_although_the_run_is_killed_between_unload_and_load(
     assert "still restarting" in restart(mac)["obstacle"]["detail"]
     wait_until(lambda: mac.health().get("role") == "follower")
     assert mac.health()["pid"] != before
+    # The restart still watches the new process, and would load the agent again after the fixture has unloaded it.
+    with open(mac.home / "lock", "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
 
 
 def test_a_job_that_has_started_since_the_plan_prevents_the_restart(mac):
