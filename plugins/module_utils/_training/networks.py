@@ -86,6 +86,8 @@ def difference(given: Path, trained: Path) -> str:
     before, after = _layers(given), _layers(trained)
     if after and not before:
         return "the given network can't be read as an archive of `torch.save`"
+    if before and not after:
+        return "the trainer has not written a complete network"
     differing = [name for name in {**after, **before} if _size(before, name) != _size(after, name)]
     if differing:
         first = differing[0]

@@ -56,7 +56,7 @@ def _is_replaced(program: int) -> bool:
 
 def work_until_done(entry: Entry, image: Variables, program: int) -> None:
     """Run the training, and try again after each error in writing its files. `program` is the runner's open file."""
-    training = None
+    lock, training = None, None
 
     def may_continue() -> bool:
         # The runner has just written its state.
@@ -67,7 +67,8 @@ def work_until_done(entry: Entry, image: Variables, program: int) -> None:
         while runner.active_entry():
             try:
                 if training is None:
-                    lock = stack.enter_context(open(f"{entry['base']}/{records.LOCK}", "ab"))
+                    # A second descriptor would wait for the lock of the first.
+                    lock = lock or stack.enter_context(open(f"{entry['base']}/{records.LOCK}", "ab"))
                     fcntl.flock(lock, fcntl.LOCK_EX)
                     training = runner.Runner(entry, lock.fileno(), image)
                     training.try_again()

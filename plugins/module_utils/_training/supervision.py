@@ -102,11 +102,13 @@ def run(program: Program, log_file: Path, is_over: t.Callable[[], bool], poll_se
             )
         except OSError as error:
             return 1, str(error)
-        while process.poll() is None and not is_over():
-            time.sleep(poll_seconds)
-        # A child of the loop would keep the GPU's memory.
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
+        try:
+            while process.poll() is None and not is_over():
+                time.sleep(poll_seconds)
+        finally:
+            # A child of the loop would keep the GPU's memory.
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
         status = -int(signal.SIGKILL)
         with contextlib.suppress(subprocess.TimeoutExpired):
             status = process.wait(EXIT_SECONDS)

@@ -77,6 +77,12 @@ def test_random_weights_of_the_same_shape_are_noticed(save):
     assert "conv.weight are unrelated" in networks.difference(save("given"), save("trained", seed=1))
 
 
+def test_a_truncated_result_does_not_blame_the_given_network(save):
+    trained = save("trained")
+    trained.write_bytes(trained.read_bytes()[:100])
+    assert networks.difference(save("given"), trained) == "the trainer has not written a complete network"
+
+
 def test_a_given_file_of_another_kind_proves_nothing(save, tmp_path):
     (tmp_path / "given").write_text("no archive")
     assert "can't be read" in networks.difference(tmp_path / "given", save("trained"))

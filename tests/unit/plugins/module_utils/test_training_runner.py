@@ -285,6 +285,23 @@ def test_a_runner_that_cannot_write_publishes_the_error_until_it_can(node, monke
     assert not os.path.exists(records.WRITE_ERROR)
 
 
+def test_a_runner_that_cannot_read_its_state_at_first_tries_again(node, monkeypatch):
+    monkeypatch.setattr(runner, "RETRY_SECONDS", 0.1)
+    errors, create = [OSError("Input/output error")], runner.Runner
+
+    def fail_once(*arguments):
+        if errors:
+            raise errors.pop()
+        return create(*arguments)
+
+    monkeypatch.setattr(runner, "Runner", fail_once)
+    node.declare(iterations=1)
+    thread = threading.Thread(target=node.run_program, daemon=True)
+    thread.start()
+    thread.join(60)
+    assert node.iterations() == [1]
+
+
 def test_a_runner_whose_program_is_replaced_leaves_after_its_iteration(node):
     node.declare(iterations=9, version=node.version("a", "--games-per-iter=15"))
     node.once((node.work / layout.PROGRESS).exists, (node.base / "program").unlink, node.run_program)

@@ -102,7 +102,7 @@ def _commit(
     if current and not (survey.has_cluster or training.declaration["revision"]):
         commit = _commit_without_cluster(survey, training, of_node)
     # The entry may abbreviate the commit that the training has.
-    if current and current["version"]["commit"].startswith(commit or ""):
+    if current and (commit is None or current["version"]["commit"].startswith(commit)):
         return current["version"]["commit"]
     return commit
 
