@@ -13,6 +13,8 @@ ChangeKind = t.Literal[
     "locks_cleared", "leader_cleared", "protected", "started", "restarted", "restarted_losing_model", "selfplay_killed",
     "watchdog_paused", "watchdog_resumed", "watchdog_disabled", "supervisor_replaced", "model_copied",
     "installed",
+    # A declared training has started, or has got its next version.
+    "training",
     # It can't be reverted, as with a killed training.
     "harmful",
     # It only prepares or cleans up after another change.

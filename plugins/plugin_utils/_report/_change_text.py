@@ -40,7 +40,7 @@ WORDS: dict[ChangeKind, str] = {
 }
 ONLY_IN_REPORT: tuple[ChangeKind, ...] = ("routine", "watchdog_resumed")
 # A change of an unknown kind may have been harmful.
-NEVER_SHORTENED: tuple[ChangeKind, ...] = ("harmful", "unknown")
+NEVER_SHORTENED: tuple[ChangeKind, ...] = ("harmful", "unknown", "training")
 ENDS_OF_PAUSE: tuple[ChangeKind, ...] = ("watchdog_resumed", "supervisor_replaced", "watchdog_disabled")
 
 

@@ -111,7 +111,7 @@ def update(node: TrainingNode, start: Start) -> None:
         _ownership.assign(node.directory, own[1], {**own[0], "source": entry["source"]})
     if start["is_running"]:
         commit = entry["version"]["commit"][:7]
-        node.done.append(Change(f"gave {name} its entry with the commit {commit}, for its next iteration"))
+        node.done.append(Change(f"gave {name} its entry with the commit {commit}, for its next iteration", "training"))
     else:
         node.done.append(Change(f"updated the training {name} in {records.work_folder(entry)}"))
         _confirm(node, entry, found)
@@ -137,7 +137,7 @@ def _confirm(node: TrainingNode, entry: Entry, found: Found) -> None:
             if state["rejected"] == entry["version"]:
                 declared = entry["version"]["commit"][:7]
                 text += f", with the options that last worked. With its entry and {declared}, {state['rejection']}"
-            node.done[-1] = Change(text)
+            node.done[-1] = Change(text, "training")
 
 
 def _is_in_trial(found: Found) -> bool:
