@@ -162,6 +162,13 @@ class DesiredNode:
             entries.append({"path": _paths.SECRETS, "environment": environment, "owner": user})
         return entries
 
+    def _secret_digests(self) -> dict[str, str]:
+        """Return the digest of each file with secrets, including a token that stays as it is."""
+        digests = {entry["path"]: _rendering.digest_of(entry) for entry in self.secrets()}
+        if _original_command.keeps_token(self.settings, self.observation):
+            return {_paths.TOKEN: file_digest(self.observation, _paths.TOKEN) or "", **digests}
+        return digests
+
     def rendered(self) -> list[FileEntry]:
         """Return the files that are made from templates."""
         return _rendering.files(self._layout(), self.observation)
@@ -230,7 +237,7 @@ class DesiredNode:
             # Earlier releases had the settings of a replaced unit here.
             "limits": [settings["sandbox"], self.has_firewall, []],
             "locks": settings["stale_lock_paths"],
-            "secrets": [[_with_former_path(entry["path"]), _rendering.digest_of(entry)] for entry in self.secrets()],
+            "secrets": [[_with_former_path(path), digest] for path, digest in self._secret_digests().items()],
             # Earlier releases had the ID of deployed code here.
             "release": None,
             "hosts_file": plan["hosts_digest"],

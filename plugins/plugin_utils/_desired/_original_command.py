@@ -28,7 +28,7 @@ from ...module_utils._ringrift.launch import (
 )
 from ...module_utils._ringrift.layout import SCRIPT
 from .._base._node_plan import NodePlan
-from .._facts import _facts, _work_switches
+from .._facts import _facts, _features, _work_switches
 from . import _adoption, _original_startup, _paths, _ports, _saved_command
 from ._types import NodeSettings, OriginalStartupSummary
 
@@ -95,10 +95,17 @@ def environment(node_id: str, settings: NodeSettings, plan: NodePlan, observatio
         original_command.SCRIPT_VARIABLE: SCRIPT if folder else None,
     }
     variables.update((name, str(value)) for name, value in optional.items() if value)
-    if settings["cluster_token"]:
+    if settings["cluster_token"] or keeps_token(settings, observation):
         variables.update({TOKEN_FILE_VARIABLE: TOKEN_FILE, TOKEN_VARIABLE: ""})
     variables.update((name, str(value)) for name, value in settings["environment"].items())
     return variables
+
+
+def keeps_token(settings: NodeSettings, observation: Observation) -> bool:
+    """Return whether a run has given the node a token that this controller lacks, as a second controller does."""
+    is_given = observation["written"]["environment"].get(TOKEN_FILE_VARIABLE) == TOKEN_FILE
+    is_declared = settings["cluster_token"] or TOKEN_FILE_VARIABLE in settings["environment"]
+    return is_given and not is_declared and _features.of(observation).requires_token
 
 
 def arguments(
