@@ -26,7 +26,7 @@ options:
       - V(begin) reads the hosts file, validates the settings, and builds the request.
       - V(status) formats the table of nodes.
       - V(restart_mac) restarts the orchestrator of the Mac that is the controller.
-      - V(join_mac) starts that orchestrator as a follower, before the leader steps down for it.
+      - V(join_mac) validates that orchestrator, or starts it as a follower, before the leader steps down for it.
       - V(create_token) creates the token of a new cluster, and V(start_leader) starts its leader if that is this Mac.
       - V(set_up_controller) creates the settings file, or removes the scheduled check when uninstalling.
       - V(schedule) tries and installs the scheduled check, and V(unschedule) removes it.

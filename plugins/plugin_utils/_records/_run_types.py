@@ -289,8 +289,9 @@ class MacHandover(t.TypedDict):
     after: str | None
     # The nodes that have to restart before the Mac takes over: stopped voters, and the leaders that step down.
     awaited: list[str]
-    # The leader that a stopped Mac follows until its turn. That start proves that it works, and adds its vote.
+    # The leader that the Mac follows until its turn, because that one steps down first.
     follows: t.NotRequired[str]
+    is_stopped: t.NotRequired[bool]
 
 
 class Housekeeping(t.TypedDict, total=False):
@@ -549,6 +550,12 @@ def leader_before_mac(run_plan: RunPlan) -> str | None:
     """Return the leader that steps down right before the Mac takes over, and that leads again if the Mac fails."""
     awaited = nodes_before_mac(run_plan)
     return awaited[-1] if awaited and awaited[-1] in former_leaders(run_plan) else None
+
+
+def first_followed_by_mac(run_plan: RunPlan) -> str | None:
+    """Return the leader that a stopped Mac starts to follow. That start proves that it works, and adds its vote."""
+    handover = run_plan.get("mac_handover")
+    return handover["follows"] if handover and handover.get("is_stopped") else None
 
 
 def voters_needed(run_plan: RunPlan, name: str) -> int | None:

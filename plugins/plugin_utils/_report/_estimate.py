@@ -6,7 +6,7 @@
 import typing as t
 
 from .._base._settings import Settings
-from .._records._run_types import RunPlan, canaries
+from .._records._run_types import RunPlan, canaries, first_followed_by_mac
 
 # The interval between voters' heartbeats. The guard and a check usually take this long, unless `p2p_window` is shorter.
 GUARD_SECONDS = 15.0
@@ -33,7 +33,10 @@ def mac_seconds(run_plan: RunPlan, settings: Settings) -> float:
     for mac in run_plan.get("macs", {}).values():
         if mac["reason"] and not mac["obstacle"]:
             watched = max(settings["p2p_stable_for"], settings["p2p_soak"] if mac["commit"] else 0.0)
-            return DEFAULT_RESTART_SECONDS + watched + verification_seconds(settings)
+            starts = 2 if first_followed_by_mac(run_plan) else 1
+            # A restart among the waves shares their verification.
+            verification = 0.0 if "mac_handover" in run_plan else verification_seconds(settings)
+            return starts * DEFAULT_RESTART_SECONDS + watched + verification
     return 0.0
 
 

@@ -16,7 +16,7 @@ from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
 from .._desired import _rendering
 from .._findings._findings import Finding
-from .._records._run_types import RunPlan, RunSetup, keeps_planned_order, skipped_at_once
+from .._records._run_types import RunPlan, RunSetup, first_followed_by_mac, keeps_planned_order, skipped_at_once
 from .._records._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 from .._topology import _wave_order
 from . import _estimate, _preconditions
@@ -127,7 +127,10 @@ def build(
             code = [f"fast-forward the checkout to {mac['commit']}"] if mac["commit"] not in (None, mac["head"]) else []
             when = "" if "mac_handover" in run_plan else " after all other nodes"
             restart = f"{'restart' if mac['pid'] else 'start'} the orchestrator{when}, {mac['reason']}"
-            content["nodes"][name] = {"does": [*code, restart], "why": [], "wave": None, "jobs": None}
+            steps = [*code, restart]
+            if followed := first_followed_by_mac(run_plan):
+                steps = [f"start the orchestrator as a follower of {followed}", f"restart it, {mac['reason']}"]
+            content["nodes"][name] = {"does": steps, "why": [], "wave": None, "jobs": None}
     plan: SavedPlan = _text.sanitize(content)
     plan["digest"] = _digest(plan)
     return plan
@@ -219,6 +222,8 @@ def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> lis
     alive, voters = set(quorum["alive_ids"]), set(run_plan["voters"])
     down = set(run_plan["before"]["work"]["down"])
     waves: list[PlannedWave] = []
+    if first_followed_by_mac(run_plan):
+        alive |= voters & {run_plan["mac_handover"]["name"]}
     leader = None if keeps_planned_order(run_plan) else run_plan["before"]["state"]["leader"]
     for nodes in _wave_order.leader_last(run_plan["waves"], leader):
         restarted = set(nodes).difference(skipped_at_once(run_plan))

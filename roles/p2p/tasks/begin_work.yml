@@ -20,7 +20,7 @@
       run_once: true
       when: __p2p_judged.lease and not p2p_stopped
 
-    - name: Let a stopped Mac join before the leader steps down
+    - name: Prove that the Mac can start before the leader steps down
       ansible.builtin.include_tasks: mac_join.yml
       run_once: true
       when:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start the orchestrator of this Mac as a follower
+- name: Validate the orchestrator of this Mac, or start it as a follower
   ringrift.p2p.run_step:
     step: join_mac
   run_once: true

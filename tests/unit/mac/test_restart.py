@@ -191,6 +191,27 @@ def test_a_change_of_leader_is_undone_if_the_mac_cannot_take_its_role(mac):
     assert mac.health()["role"] == "leader"
 
 
+def test_a_mac_that_has_failed_to_take_over_follows_although_it_has_stored_its_lead(mac):
+    mac.log_in()
+    assert not restart(mac, leader="hetzner-1").get("failed")
+    following = mac.hosts_file.read_text()
+    # The start as the leader stores the flag, and then fails.
+    is_preferred = f'grep -q "leader: {mac.name}" "{mac.hosts_file}"'
+    mac.before_each_call(f'if [ $1 = bootstrap ] && {is_preferred}; then touch "{mac.folder}/forced"; exit 5; fi')
+    result = _mac_restart.run_detached({**order(mac, hands_over="hetzner-1"), "fallback_hosts_content": following})
+    assert result["failed"]
+    assert (mac.health()["role"], mac.hosts_file.read_text()) == ("follower", following)
+
+
+def test_a_validation_finds_code_that_does_not_import_and_changes_nothing(mac):
+    pid = mac.log_in()
+    _mac_restart.validate(order(mac))
+    mac.write(mac.folder / "scripts/p2p_orchestrator.py", "import a_missing_package\n")
+    with pytest.raises(OSError, match="a_missing_package"):
+        _mac_restart.validate(order(mac))
+    assert mac.health()["pid"] == pid
+
+
 def test_a_mac_with_its_token_in_the_local_variables_steps_down(mac):
     mac.write_agent(RINGRIFT_CLUSTER_AUTH_TOKEN_FILE="")
     mac.write(mac.folder / ".env.local", f"RINGRIFT_CLUSTER_AUTH_TOKEN={TOKEN}\n")

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+from unittest import mock
 
 import pytest
 
@@ -178,6 +179,17 @@ def test_the_leader_is_not_restarted_for_a_stopped_mac_that_does_not_start(opera
     run = operator.type(f"{RESTART} -e p2p_leader={MAC}")
     assert status(run) == "failed", operator.transcript()
     assert f"{MAC} has not started as a follower" in " ".join(run.report["problems"])
+    assert operator.processes() == before
+    assert_only_leader(operator, NODE)
+
+
+def test_the_leader_is_not_restarted_for_a_running_mac_with_an_invalid_agent(operator, mac, monkeypatch):
+    fail_over(operator, mac)
+    operator.type(RESTART)
+    monkeypatch.setattr(_mac_restart, "validate", mock.Mock(side_effect=OSError("no valid property list")))
+    before, run = operator.processes(), operator.type(f"{RESTART} -e p2p_leader={MAC}")
+    assert status(run) == "failed", operator.transcript()
+    assert "no valid property list" in " ".join(run.report["problems"])
     assert operator.processes() == before
     assert_only_leader(operator, NODE)
 

@@ -24,6 +24,7 @@ from ..._records._run_types import (
     MacObstacle,
     MacPlan,
     RunPlan,
+    first_followed_by_mac,
     leader_before_mac,
     skipped_at_once,
     voters_needed,
@@ -455,8 +456,8 @@ def with_macs(run_plan: RunPlan, macs: dict[str, MacPlan], request: MacRequest, 
     run_plan = {**run_plan, "macs": macs}
     if name := due(run_plan):
         mac = macs[name]
-        if mac["pid"] is None and (leader := leader_before_mac(run_plan)):
-            run_plan["mac_handover"] = {**run_plan["mac_handover"], "follows": leader}
+        if leader := leader_before_mac(run_plan):
+            run_plan["mac_handover"] = {**run_plan["mac_handover"], "follows": leader, "is_stopped": not mac["pid"]}
         if mac["led"] or mac["hands_over"]:
             run_plan = _job_risks.with_leader_restart(run_plan, survey, changes_leader=bool(mac["hands_over"]))
         return run_plan
@@ -486,7 +487,7 @@ def lines(run_plan: RunPlan) -> list[str]:
             role = {name: " as the leader", None: ""}.get(mac["leader"], f" as a follower of {mac['leader']}")
             verb = "restart" if mac["pid"] else "start"
             label, when = _place(run_plan)
-            if "mac_handover" in run_plan and (followed := run_plan["mac_handover"].get("follows")):
+            if followed := first_followed_by_mac(run_plan):
                 texts.append(f"first    start {name} as a follower of {followed}")
                 verb = "restart"
             texts.append(f"{label:<8} {verb} {name}{role}{when}, {mac['reason']}")

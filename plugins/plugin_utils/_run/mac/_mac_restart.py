@@ -69,6 +69,14 @@ def preview(order: Order) -> list[str]:
     return [*(edit.description for edit in _Restart(order, []).planned_edits()), *_mac_plan.steps(order["plan"])]
 
 
+def validate(order: Order) -> None:
+    """Check what can be checked without a stop: the agents' files, and the imports. Raises OSError and Elsewhere."""
+    restart = _Restart(order, [])
+    restart.planned_edits()
+    if restart.agent.program:
+        _mac_code.check_imports(restart.agent)
+
+
 def run(order: Order) -> MacResult:
     """Carry out the order."""
     done: list[str] = []
@@ -239,6 +247,7 @@ class _Restart:
             # Gossip may have brought the file that prefers the Mac, with which its next start would lead.
             path = _local_mac.hosts_file_of(self.agent)
             _mac_files.apply(_mac_files.Edit(path, content.encode(), "", time.time()), self.order["run_id"])
+            self.plan, undone = {**self.plan, "leader": self.plan["hands_over"]}, ["its files were restored"]
         if self.moved:
             _mac_code.undo_move(self.moved, str(self.plan["commit"]))
             undone.append(f"its checkout is back on {self.moved.head[:7]}")
@@ -260,7 +269,8 @@ class _Restart:
                 clauses.append("its agent waits again")
             elif clauses or not self._is_loaded():
                 with _agent_prefix.skipping() if self.plan["pid"] else contextlib.nullcontext():
-                    self._start(0.0, checks_role=False)
+                    # After a failed takeover, the stored flag of a forced leader has to be cleared.
+                    self._start(0.0, checks_role="fallback_hosts_content" in self.order)
                 clauses.append("its orchestrator runs again")
             else:
                 clauses.append("its agent is loaded")

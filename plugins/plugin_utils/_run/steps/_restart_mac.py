@@ -13,7 +13,7 @@ from ....module_utils._cluster import api
 from ....module_utils._node import hosts_digest
 from ..._base import _regular_file
 from ..._base._module_action import ActionResult, Variables
-from ..._records._run_types import MacPlan, leader_before_mac
+from ..._records._run_types import MacPlan, first_followed_by_mac, leader_before_mac
 from .._state import RunState
 from .._types import MacResult
 from ..mac import _local_mac, _mac_restart
@@ -53,12 +53,18 @@ class RestartMac(_task_context.RunAction):
 
 
 class JoinMac(RestartMac):
-    """Starts a stopped Mac as a follower of the leader from which it is about to take over."""
+    """Proves that the Mac can start, before the leader steps down for it. A stopped Mac starts as a follower."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
         state = RunState.load(task_vars)
         handover = state.plan["mac_handover"]
         name = handover["name"]
+        if not first_followed_by_mac(state.plan):
+            try:
+                _mac_restart.validate(_order(state, name, state.plan["macs"][name]))
+            except (OSError, _local_mac.Elsewhere) as exc:
+                raise AnsibleActionFail(f"{name} could not take over: {exc}") from exc
+            return {"changed": False}
         order = _order(state, name, {**state.plan["macs"][name], "leader": handover["follows"], "hands_over": None})
         # If the takeover fails, the Mac has to get its files as a follower back, so each start has its own backups.
         order["run_id"] += "-join"

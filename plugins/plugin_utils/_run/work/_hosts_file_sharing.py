@@ -10,7 +10,7 @@ a new leader once that has taken over, and the nodes only get a change of leader
 from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._node import hosts_digest
 from ..._base._outcome import OutcomeStatus
-from ..._records._run_types import nodes_before_mac
+from ..._records._run_types import leader_before_mac, nodes_before_mac
 from .._state import RunState
 from ..plan import _waves
 from . import _handover
@@ -33,6 +33,9 @@ def final_leader(state: RunState) -> str | None:
     if "former_preference" not in run_plan or not state.hosts_edit.get("backup_file"):
         return None
     if nodes_before_mac(run_plan):
+        former = leader_before_mac(run_plan)
+        if former and state.outcome(former).status is OutcomeStatus.REVERTED:
+            return former
         return run_plan["mac_handover"]["name"] if _waves.has_restarted_mac(state) else run_plan["former_preference"]
     successor = str(run_plan["successor"])
     if state.outcome(successor).status is OutcomeStatus.UNKNOWN:

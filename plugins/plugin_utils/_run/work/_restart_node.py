@@ -91,10 +91,10 @@ def _part_in_handover(run_plan: RunPlan, name: str) -> LeaderChange | None:
         return None
     if name == run_plan["successor"]:
         return "takes_over"
-    if name == leader_before_mac(run_plan):
-        return "gives_way"
-    has_new_leader = leader_before_mac(run_plan) is None
-    return "steps_down" if has_new_leader and name in former_leaders(run_plan) else None
+    if last := leader_before_mac(run_plan):
+        # Until the last leader has stepped down, an interruption needs no special care.
+        return "gives_way" if name == last else None
+    return "steps_down" if name in former_leaders(run_plan) else None
 
 
 class NodeRestart(NodeSteps):

@@ -28,8 +28,8 @@ def revert_options(state: RunState, name: str, last: Wave) -> ServiceOptions:
     options.update({"urgent": True, "assumed_jobs": [], "leader_change": None, "fallback_hosts_file": None})
     options["voters_needed"] = options["voters_needed"] or state.plan["voters_needed"]
     if name == leader_before_mac(state.plan):
-        # The Mac may be down, and no node leads until this one does.
-        options["voters_needed"] = VOTERS_BESIDE_FIRST_LEADER
+        # No node leads until this one does, so neither a Mac that is down nor a new pause may prevent that.
+        options.update({"voters_needed": VOTERS_BESIDE_FIRST_LEADER, "check_pause": False})
     return {**options, "service_files": {}, "watchdogs": "leave" if options["watchdogs"] == "leave" else "pause"}
 
 

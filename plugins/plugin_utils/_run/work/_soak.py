@@ -39,7 +39,7 @@ def before_wave(state: RunState, now: float) -> Confirmation:
         return {"nodes": [], "wait": 0.0, "repeat": False}
     upcoming = _waves.upcoming(state, last)
     check = _confirmation(state, [name for name in upcoming if name not in down], now)
-    # Until the former leader's restart has been requested, an interruption leaves two leaders.
+    # Once a new leader has started, an interruption leaves two until the former one's restart has been requested.
     is_urgent = not check["wait"] and not set(upcoming).isdisjoint(former_leaders(state.plan))
     return {**check, "nodes": []} if is_urgent else check
 
@@ -109,7 +109,7 @@ def reverting_waves(state: RunState) -> list[list[str]]:
         return [[former]]
     last, crashed = state.last_wave, crashed_nodes(state)
     changes_roles = run_plan["successor"] or run_plan["preferred_leader"] or run_plan["former_voters"]
-    if not (last and crashed) or changes_roles or run_plan.get("recovering"):
+    if not (last and crashed) or changes_roles or "handover" in run_plan or run_plan.get("recovering"):
         return []
     # A node that fails during its restart is reverted by that restart.
     exited = [name for name in crashed if state.outcome(name).failure.get("failed_at") == "exit"]
