@@ -191,6 +191,19 @@ def test_the_hosts_file_is_not_rendered_and_the_token_is_in_its_own_file():
         assert result["wanted"]["target"]["files"][_paths.TOKEN] == hashlib.sha256(b"correct horse\n").hexdigest()
 
 
+@pytest.mark.parametrize("name", ["voter", "container"])
+def test_a_controller_without_the_token_keeps_the_generation_that_another_has_written(name):
+    case = copy.deepcopy(CASES[name])
+    case["observation"]["orchestrator"]["has_access_policy"] = True
+    first = made(name, {**case, "vars": {"orchestrator_cluster_token": "correct horse"}})
+    assert made(name, case)["generation"] != first["generation"]
+    case["observation"]["written"]["environment"] = {"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": _paths.TOKEN}
+    case["observation"]["files"] = {_paths.TOKEN: {"sha256": first["wanted"]["target"]["files"][_paths.TOKEN]}}
+    second = made(name, case)
+    assert second["generation"] == first["generation"]
+    assert _paths.TOKEN not in files(second)
+
+
 def test_only_values_that_need_a_restart_change_the_generation(rendered, tmp_path):
     voter = CASES["voter"]
     after = copy.deepcopy(voter)
