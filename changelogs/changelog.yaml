@@ -1200,6 +1200,8 @@ releases:
       - A Mac that is one of three voters can lead again after a failover. A run counts
         the stopped voters that it starts, and starts them before it stops another
         one.
+      - A controller that lacks the cluster's token, such as a second one, no longer
+        removes the token's variables from the nodes and restarts them.
       - A deleted environment frees its disk.
       - A machine that only trains is no longer reported as down after its training
         has stopped, and its unused GPUs no longer count as working.
@@ -1217,11 +1219,15 @@ releases:
         failure, it gets the same advice as an orchestrator's.
       - An image's settings for uv, such as ``UV_NO_CACHE`` and ``UV_COMPILE_BYTECODE``,
         no longer affect an installation. Those for mirrors and downloads still do.
+      - An installation also skips an extra package source that a requirements file
+        names, if it does not respond.
       - An installation skips a package source that does not respond, and uses pip's
         timeout. A failed download names its source, and the file that has set it.
       - If a request is refused for lack of voters, or because of the Mac, ``next``
         has the step that resolves it. A check on a Mac that is a stopped voter prints
         the command that starts it.
+      - The Mac only takes over after the leading node has stepped down, so the two
+        never lead at the same time. If the Mac then fails, that node leads again.
       - The command that installs the Mac's missing packages no longer needs root
         or ``runuser``.
       - The commands that ``next`` quotes in its text have the run's inventory too.
@@ -1229,6 +1235,9 @@ releases:
         trainings.
       - The plan of ``uninstall.yml`` only lists the faults of a node's original files
         as returning.
+      - The plan of a move shows if the training's commit changes.
+      - Without a cluster, a training gets the commit of your clone also if its machine
+        has a RingRift checkout of its own.
       major_changes:
       - A hosts file without a leader and voters, whose machines all have or had a
         training, needs no orchestrator, token or Tailscale.
@@ -1275,8 +1284,9 @@ releases:
         node that is reported as ``EMBEDDED_ORCHESTRATOR``.
     fragments:
     - embedded-orchestrator.yml
+    - mac-takeover.yml
     - progress.yml
     - speed.yml
     - trainings.yml
     - voting-mac.yml
-    release_date: '2027-01-09'
+    release_date: '2027-01-10'
