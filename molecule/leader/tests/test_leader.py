@@ -211,6 +211,8 @@ def test_a_limit_does_not_change_the_view_of_the_voters():
 
 def test_one_run_leaves_the_mac_as_the_only_leader():
     wait_until(lambda: all(health(name).get("active_peers") for name in VOTERS))
+    # The Mac only counts as a member of Raft while Raft has a leader, and the frozen voters may have cost it that.
+    wait_until(lambda: leaders() == {MAC, RAFT_LEADER})
     before = pids()
     done = run(STABILIZE)
     assert_leads(done, MAC)
