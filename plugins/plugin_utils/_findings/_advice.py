@@ -6,7 +6,17 @@
 import typing as t
 
 from .._base._command import Command
-from ._entry import DIAGNOSE, PING, RESTART_NODE, SHOW_LOG, SHOW_VOLUMES, STABILIZE, Severity, node_command
+from ._entry import (
+    DIAGNOSE,
+    PING,
+    PROTECT_BY_RESTART,
+    RESTART_NODE,
+    SHOW_LOG,
+    SHOW_VOLUMES,
+    STABILIZE,
+    Severity,
+    node_command,
+)
 
 ObstacleName = t.Literal[
     "can_wait", "restart_is_futile", "change_failed", "cause_unknown", "no_torch_build", "unmanaged_stalls",
@@ -19,7 +29,7 @@ ObstacleName = t.Literal[
     "training_due", "training_differs", "training_blocked", "training_failed", "training_rejected", "training_replaced",
     "training_of_other", "training_undeclared", "training_stopped_by_hand", "gpu_is_free",
     "training_hangs", "training_hung", "training_lacks_memory", "training_killed", "training_cannot_write",
-    "machine_is_free",
+    "machine_is_free", "training_unprotected",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
@@ -108,6 +118,9 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "training_due": Obstacle("`stabilize` continues from here.", STABILIZE, fails_run=False),
     "training_differs": Obstacle("`stabilize` does that between two iterations.", STABILIZE, fails_run=False),
     "training_blocked": Obstacle("Resolve that, then run `stabilize`.", STABILIZE, fails_run=False, waits=True),
+    "training_unprotected": Obstacle(
+        "Set the node up. That run also starts the training.", PROTECT_BY_RESTART, fails_run=False
+    ),
     "training_failed": Obstacle(
         "Correct its entry or RingRift's code, and the next run starts it again. To try it as it is, run `stabilize` "
         "with `-l NODE`.",

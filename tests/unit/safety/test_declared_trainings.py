@@ -286,6 +286,10 @@ def test_a_start_is_refused_before_any_change(scene, monkeypatch, problem, text)
     run = scene.play(status="unfinished")
     monkeypatch.undo()
     assert text in run.text and not scene.path(scene.first, BASE).exists() and not scene.saved()
+    if problem == "unit":
+        assert run.report["next"]["command"] == f"ansible-playbook playbooks/setup.yml -l {scene.first}"
+        scene.play(f"setup -l {scene.first}", "done")
+        assert scene.running()
 
 
 def test_a_wrong_first_network_can_be_replaced(scene):

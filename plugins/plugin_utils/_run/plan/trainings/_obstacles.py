@@ -29,8 +29,12 @@ def dangers(planning: Planning, node: str) -> t.Iterator[str]:
     if any(_services.is_running(loop) and not loop["declared"] for loop in _services.loops(observation)):
         yield f"{node} runs a training loop that the collection has not started"
     if observation["service"]["has_harmful_stop"] and not (survey.traits.sets_up and survey.inputs.check_mode):
-        setup = _catalogue.SETUP.limited_to(node)
-        yield f"each stop of the orchestrator on {node} would kill it. `{setup}` changes that"
+        yield harmful_stop(node)
+
+
+def harmful_stop(node: str) -> str:
+    """Return the reason for a node whose own unit kills trainings."""
+    return f"each stop of the orchestrator on {node} would kill it. `{_catalogue.SETUP.limited_to(node)}` changes that"
 
 
 def nodes_to_clear(planning: Planning, training: Training) -> list[str]:

@@ -54,7 +54,9 @@ def refuse_reused_name(planning: Planning, training: Training) -> None:
 
 def _refuse(planning: Planning, training: Training, problem: str, reasons: list[str]) -> None:
     subject, name = _subject(planning, training), training.name
-    planning.report(subject, f"{name} {problem}: {'; '.join(reasons)}", "training_blocked", not training.is_running)
+    only_needs_setup = subject == training.node and reasons == [_obstacles.harmful_stop(training.node)]
+    obstacle: ObstacleName = "training_unprotected" if only_needs_setup else "training_blocked"
+    planning.report(subject, f"{name} {problem}: {'; '.join(reasons)}", obstacle, not training.is_running)
     if planning.may_place and (node := subject or next(iter(planning.survey.scope), None)):
         planning.add_remaining(node, "skipped", f"{name} {problem}: {reasons[0]}")
     # The result of a repair only shows its most severe findings.
