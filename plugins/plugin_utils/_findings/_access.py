@@ -198,7 +198,7 @@ CAUSES: dict[Cause, Entry] = {
     "EMBEDDED_ORCHESTRATOR": Entry(
         "high",
         "The node has the embedded orchestrator of an earlier release, which starts no jobs",
-        "Replace the machine, or run `uninstall.yml` for it with release 4.0.0 of this collection. Until then, runs "
+        "Replace the machine, or run `uninstall` for it with release 4.0.0 of this collection. Until then, runs "
         "skip the node.",
         "Releases before 2.0.0 installed it on empty machines. It can't join RingRift's orchestrators.",
         first=DIAGNOSE,

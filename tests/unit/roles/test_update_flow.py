@@ -48,5 +48,6 @@ def test_revisions_are_fetched_before_the_first_restart(tmp_path, monkeypatch):
     assert {node for _number, node, _given in restarted} == set(moved) and restarted[0][0] > fetched[-1][0]
     assert {given["state"] for _number, _node, given in restarted} == {"restarted"}
     order = [node for _number, node, _given in restarted]
-    assert set(order[-3:]) == {"hetzner-0", "vultr-1", "nebius-2"}
+    # The second worker restarts during the first voter's soak.
+    assert [node in ("hetzner-0", "vultr-1", "nebius-2") for node in order] == [False, True, False, True, True]
     assert "its requirements are not met: new_package is missing" in " ".join(done.stdout.split())

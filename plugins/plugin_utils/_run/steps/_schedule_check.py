@@ -22,7 +22,7 @@ NO_CHAT = (
 
 NO_CHAT_AFTER_START = (
     f"Nobody will be told of a problem, or of the training's end. For that, save the URL of your chat's webhook in "
-    f"{WEBHOOK_URL_FILE}, and run `ansible-playbook playbooks/schedule.yml`."
+    f"{WEBHOOK_URL_FILE}, and run `ansible-playbook ringrift.p2p.schedule`."
 )
 
 
