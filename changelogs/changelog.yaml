@@ -1226,6 +1226,8 @@ releases:
       - If a request is refused for lack of voters, or because of the Mac, ``next``
         has the step that resolves it. A check on a Mac that is a stopped voter prints
         the command that starts it.
+      - One run starts a training on a node whose own unit would kill it, because
+        the restart beside the training disables those commands.
       - The Mac only takes over after the leading node has stepped down, so the two
         never lead at the same time. If the Mac then fails, that node leads again.
       - The command that installs the Mac's missing packages no longer needs root
@@ -1284,6 +1286,7 @@ releases:
         node that is reported as ``EMBEDDED_ORCHESTRATOR``.
     fragments:
     - embedded-orchestrator.yml
+    - harmful-unit.yml
     - mac-takeover.yml
     - progress.yml
     - speed.yml

@@ -14,6 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _mod
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import trainings
 from ansible_collections.ringrift.p2p.tests.support.training_scene import BASE, loop_findings
@@ -270,8 +271,7 @@ def test_an_entry_continues_the_series_of_the_operator_s_loop(scene):
 
 
 @pytest.mark.parametrize(
-    ("problem", "text"),
-    [("network", "is not a file"), ("node", "did you mean"), ("disk", "1.0 GB free"), ("unit", "would kill it")],
+    ("problem", "text"), [("network", "is not a file"), ("node", "did you mean"), ("disk", "1.0 GB free")]
 )
 def test_a_start_is_refused_before_any_change(scene, monkeypatch, problem, text):
     scene.declare(f"{scene.first}x" if problem == "node" else None)
@@ -279,17 +279,50 @@ def test_a_start_is_refused_before_any_change(scene, monkeypatch, problem, text)
         scene.network.unlink()
     elif problem == "disk":
         monkeypatch.setattr(shutil, "disk_usage", lambda _path: (10**10, 10**9, 10**9))
-    elif problem == "unit":
-        scene.play("uninstall", "done")
-        with scene.path(scene.first, linux.UNIT_FILE).open("a") as unit:
-            unit.write("ExecStopPost=/bin/bash -c 'pkill -9 -f selfplay'\n")
     run = scene.play(status="unfinished")
     monkeypatch.undo()
     assert text in run.text and not scene.path(scene.first, BASE).exists() and not scene.saved()
-    if problem == "unit":
-        assert run.report["next"]["command"] == f"ansible-playbook playbooks/setup.yml -l {scene.first}"
-        scene.play(f"setup -l {scene.first}", "done")
-        assert scene.running()
+
+
+def give_harmful_unit(scene, node):
+    scene.play("uninstall", "done")
+    with scene.path(node, linux.UNIT_FILE).open("a") as unit:
+        unit.write("ExecStopPost=/bin/bash -c 'pkill -9 -f selfplay'\n")
+
+
+@pytest.mark.parametrize("playbook", ["stabilize", "setup"])
+def test_one_run_replaces_a_unit_that_kills_trainings_and_starts_the_training(scene, playbook):
+    give_harmful_unit(scene, scene.first)
+    scene.declare()
+    preview, run = scene.play(f"{playbook} --check"), scene.play(playbook, "done")
+    for plan in (preview.plan_lines, run.plan_lines):
+        assert any(f"start on {scene.first}" in line for line in plan)
+        assert not any("would kill it" in line for line in plan)
+    assert scene.running()
+    before = scene.operator.processes()
+    scene.play(status="done")
+    assert scene.operator.processes() == before
+
+
+def test_no_training_starts_beside_such_a_unit_if_the_restart_is_reverted(scene, monkeypatch):
+    give_harmful_unit(scene, scene.first)
+    scene.declare()
+    monkeypatch.setattr(simulated, "BAD_COMMIT_SECONDS", 0)
+    scene.cluster.machines[scene.first].reflog.append((scene.cluster.now, simulated.BAD_COMMIT.ljust(40, "0")))
+    run = scene.play(status="failed")
+    assert any(f"start on {scene.first}" in line for line in run.plan_lines)
+    assert not scene.path(scene.first, BASE).exists()
+
+
+def test_no_training_is_planned_beside_such_a_unit_if_quorum_needs_its_node(scene):
+    voter, other = scene.operator.voters[:2]
+    give_harmful_unit(scene, voter)
+    scene.declare(voter)
+    scene.cluster.machines[other].power_off()
+    scene.cluster.sleep(600)
+    run = scene.play(f"stabilize -l {voter}")
+    assert any("would kill it" in line for line in run.plan_lines), run.text
+    assert not scene.path(voter, BASE).exists()
 
 
 def test_a_wrong_first_network_can_be_replaced(scene):

@@ -97,10 +97,13 @@ def _nodes_for_leader(unfiltered: Survey, settings_of: SettingsReader) -> list[s
     ]
 
 
-def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
-    """Run the steps of an evaluation in order. Raises RunError."""
+def _plan_run(facts: Survey, settings_of: SettingsReader, unrestarted: frozenset[str] = frozenset()) -> RunPlan:
+    """Run the steps of an evaluation in order. Raises RunError.
+
+    A training's start may rely on the restart of its node, unless an earlier attempt has found that `unrestarted`.
+    """
     desired = desired_cluster(facts, settings_of, _reserved.expected(facts))
-    trainings, training_findings = _trainings.plan(facts, desired)
+    trainings, training_findings = _trainings.plan(facts, desired, unrestarted)
     # Only a start that is not refused justifies a restart of its node's orchestrator.
     reserved = _reserved.after_plan(facts, trainings)
     if reserved != _reserved.expected(facts):
@@ -109,6 +112,8 @@ def _plan_run(facts: Survey, settings_of: SettingsReader) -> RunPlan:
     diagnosis = _comparison.diagnose(facts, desired, refusals, training_findings)
     chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)
     run_plan = _run_plan.build(facts, desired, chosen)
+    if trainings and (unprotected := _reserved.without_needed_restart(facts, trainings, run_plan) - unrestarted):
+        return _plan_run(facts, settings_of, unrestarted | unprotected)
     if trainings:
         trainings["lines"] += _reserved.lines(facts, reserved, run_plan)
         run_plan["trainings"], run_plan["reserved_nodes"] = trainings, sorted(reserved)

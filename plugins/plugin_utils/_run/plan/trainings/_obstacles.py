@@ -23,12 +23,12 @@ def of_placement(planning: Planning, training: Training) -> list[str]:
     return [*_of_files(planning, training), *_of_former_machine(planning, training), *of_node]
 
 
-def dangers(planning: Planning, node: str) -> t.Iterator[str]:
-    """Yield what would disturb a training on a node."""
-    observation, survey = planning.checked[node], planning.survey
+def dangers(planning: Planning, node: str, is_restarted: bool = False) -> t.Iterator[str]:
+    """Yield what would disturb a training on a node. A run's restart disables the commands of a harmful stop."""
+    observation = planning.checked[node]
     if any(_services.is_running(loop) and not loop["declared"] for loop in _services.loops(observation)):
         yield f"{node} runs a training loop that the collection has not started"
-    if observation["service"]["has_harmful_stop"] and not (survey.traits.sets_up and survey.inputs.check_mode):
+    if observation["service"]["has_harmful_stop"] and not is_restarted:
         yield harmful_stop(node)
 
 
@@ -115,7 +115,7 @@ def _of_node(planning: Planning, training: Training) -> t.Iterator[str]:
     is_checked = node in (planning.survey.inputs.installed or {})
     if disk["free_bytes"] is not None and disk["free_bytes"] < needed and not is_checked:
         yield f"{node} has {disk['free_bytes'] / 10**9:.1f} GB free, and a training needs {needed / 10**9:g} GB"
-    yield from dangers(planning, node)
+    yield from dangers(planning, node, planning.restarts_first(node))
 
 
 def _makes_room(planning: Planning, other: Holder) -> bool:

@@ -17,9 +17,11 @@ from ._planning import Planning
 from ._training import Training
 
 
-def plan(survey: Survey, desired: DesiredCluster) -> tuple[TrainingPlan | None, list[Finding]]:
+def plan(
+    survey: Survey, desired: DesiredCluster, unrestarted: frozenset[str] = frozenset()
+) -> tuple[TrainingPlan | None, list[Finding]]:
     """Return the work and the findings. A node's own findings say why a training that it has does not advance."""
-    planning = Planning(survey, desired)
+    planning = Planning(survey, desired, unrestarted)
     if not (planning.holders or planning.declared):
         return None, []
     current = {holder.name: holder for holder in planning.holders.values() if _keeps_training(planning, holder)}

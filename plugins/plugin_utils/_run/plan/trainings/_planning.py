@@ -20,9 +20,10 @@ from ._holders import Holder
 class Planning:
     """The planning of all declared trainings in one check."""
 
-    def __init__(self, survey: Survey, desired: DesiredCluster) -> None:
+    def __init__(self, survey: Survey, desired: DesiredCluster, unrestarted: frozenset[str]) -> None:
         self.survey, self.desired, self.saved = survey, desired, survey.inputs.trainings
         self.checked = {**survey.inputs.others, **survey.reached}
+        self._unrestarted = unrestarted
         self.holders, self.declared = _holders.find(self.checked), survey.settings["p2p_trainings"]
         self.gives_up_iterations = survey.settings["p2p_busy"] == "restart"
         # A run may stop a machine that has lost its training, put a training on a machine, or give one a new entry.
@@ -70,6 +71,10 @@ class Planning:
         if node in self.survey.in_maintenance:
             return f"{node} is in maintenance"
         return None if self.is_known(node) and node in self.survey.changeable else f"{node} can't be checked"
+
+    def restarts_first(self, node: str) -> bool:
+        """Return whether the run restarts a node's orchestrator before a training starts. Its last check decides."""
+        return self.may_place and not self.survey.inputs.final and node not in self._unrestarted
 
     def settings_of(self, node: str) -> NodeSettings | None:
         """Return the settings of a node that can run a training now."""

@@ -37,6 +37,13 @@ def after_plan(survey: Survey, plan: TrainingPlan | None) -> set[str]:
     return reserved
 
 
+def without_needed_restart(survey: Survey, plan: TrainingPlan, run_plan: RunPlan) -> set[str]:
+    """Return the nodes that get a training, but no restart that replaces a unit which would kill it."""
+    restarted = {name for wave in run_plan["waves"] for name in wave}
+    harmful = {name for name, node in survey.reached.items() if node["service"]["has_harmful_stop"]}
+    return harmful.intersection(plan["starts"]) - restarted
+
+
 def lines(survey: Survey, reserved: set[str], run_plan: RunPlan) -> list[str]:
     """Return why the run restarts the orchestrators of nodes whose trainings start or have ended."""
     restarted = {name for wave in run_plan["waves"] for name in wave}

@@ -31,7 +31,8 @@ def plan(planning: Planning, training: Training, holder: Holder) -> None:
     if planning.may_place and holder.phase not in ("running", "stopping"):
         planning.plan["tasks"][holder.name] = "start"
         _add_remaining(planning, holder)
-    if dangers := "; ".join(_obstacles.dangers(planning, node)):
+    previews_setup = planning.survey.traits.sets_up and planning.survey.inputs.check_mode
+    if dangers := "; ".join(_obstacles.dangers(planning, node, is_restarted=previews_setup)):
         planning.report(node, f"{holder.name} is not safe there: {dangers}", "training_blocked", not holder.is_running)
         if not holder.is_running:
             return
