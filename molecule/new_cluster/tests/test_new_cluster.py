@@ -160,7 +160,7 @@ def test_an_update_changes_the_environment_with_the_code_and_its_undo_restores_b
     assert "updated the code on" in run.said
     for name, environment in environments().items():
         assert environment != before[name]
-        assert environment in as_owner(name, f"ls -l /proc/{listener(name)}/fd")
+        assert environment in as_owner(name, f"readlink /proc/{listener(name)}/fd/* || true")
     run = typed.run("ansible-playbook playbooks/rollback.yml")
     assert run.status == 0, run.said
     assert environments() == before
