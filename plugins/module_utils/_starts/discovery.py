@@ -211,9 +211,9 @@ class _MechanismReader:
     def _record_self_updates(self, paths: t.Iterable[str]) -> None:
         for path, number, line in self._lines(paths, "git"):
             update: SelfUpdate = {"location": path, "line": number, "command": line.strip()}
-            if tests_update_switch(self.files.text(path) or ""):
+            if not updates_source(line) or tests_update_switch(self.files.text(path) or ""):
                 continue
-            if updates_source(line) and update not in self.startup.self_updates:
+            if update not in self.startup.self_updates:
                 self.startup.self_updates.append(update)
 
     def read_unit(self, name: str, properties: UnitProperties) -> None:
