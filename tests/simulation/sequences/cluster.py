@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import functools
 import importlib
 import itertools
 import math
@@ -29,8 +30,15 @@ import types
 
 from ansible_collections.ringrift.p2p.plugins import action, module_utils, modules
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, http, parallel
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import service_digests
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, hosts_digest, procfs, safe_paths
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import (
+    command,
+    hosts_digest,
+    procfs,
+    safe_paths,
+    secrets,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import launch, layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import cordon, manual_trial, voters
@@ -59,6 +67,13 @@ SETTING, BAD_COMMIT, BAD_COMMIT_SECONDS = "RINGRIFT_MAX_JOBS", "bad", 60
 # In a cluster of the earlier RingRift, a commit with this prefix has today's version.
 TODAYS_COMMIT = "d"
 PUBLIC_PREFIX, TAILSCALE_PREFIX = "192.0.0.", "100.64.0."
+# The seconds between two rounds of an orchestrator's work, and of its gossip.
+ROUND_SECONDS = 30
+# These pure functions get the same few arguments in every run.
+CACHED_FUNCTIONS = [
+    (module, name, functools.lru_cache(maxsize=4096)(getattr(module, name)))
+    for module, name in ((secrets, "mask_text"), (secrets, "is_secret"), (service_digests, "digest"))
+]
 
 # Nothing can be imported from within a machine, and no module may bind a name to one cluster's replacements.
 for _package in (module_utils, modules, action):
@@ -89,24 +104,30 @@ class Orchestrator(Process):
     def wake(self):
         machine = self.machine
         if self.frozen:
-            self.due = self.world.now + 30
+            self.due = self.world.now + ROUND_SECONDS
         elif self.world.now >= self.crashes_at:
             machine.service.log.append("ValueError: the orchestrator has crashed")
             self.exit(1)
         elif not self.listens and self.world.listener(machine.name):
             self.exit(0)
         else:
+            has_work = self.work.next_due() <= self.world.now or self.world.queued_trainings.get(machine.name)
             if not self.listens:
                 self._start()
+            elif not has_work:
+                self.idle_period = ROUND_SECONDS
             # It takes the lead again after a reset.
             machine.is_forced = machine.is_forced or self.insists
             self.work.wake()
-            self.due = self.world.now + 30
+            self.due = self.world.now + ROUND_SECONDS
             self.reschedule()
+
+    def next_event(self):
+        return min(self.crashes_at, self.work.next_due())
 
     def reschedule(self):
         if not self.frozen:
-            self.due = min(self.due, self.crashes_at, self.work.next_due())
+            self.due = min(self.due, self.next_event())
 
     def _start(self):
         for job in [
@@ -158,7 +179,11 @@ class Probe:
         return self
 
     def recv(self, _size):
-        return b"HTTP/1.0 200 OK" if self.orchestrator.status is None else b""
+        if self.orchestrator.status is not None:
+            return b""
+        # A response resets all that the keeper has counted, so further checks would change nothing.
+        self.orchestrator.world.program.idle_period = keeper.TICK
+        return b"HTTP/1.0 200 OK"
 
 
 @contextlib.contextmanager
@@ -213,7 +238,7 @@ class Cluster:
         self.mac = None
         self._real_root = os.open("/", os.O_RDONLY)
         self._replacements = [*self._clock(), *self._network(), *self._processes(), *self._keeper()]
-        self._replacements += trainings.replacements(self)
+        self._replacements += [*trainings.replacements(self), *CACHED_FUNCTIONS]
         # Whether every iteration of a declared training fails, and the nodes that SSH does not reach.
         self.fails_iterations, self.without_ssh = False, set()
         mac = f"  {MAC}:\n    ssh_host: {healthy.address(len(NODES))}\n"
@@ -324,11 +349,16 @@ class Cluster:
     # --- the truth, which tests compare with what the collection reports ---
 
     def listener(self, name):
-        processes = self.machines[name].processes.values()
-        return next((process for process in processes if isinstance(process, Orchestrator) and process.listens), None)
+        for process in self.machines[name].processes.values():
+            if isinstance(process, Orchestrator) and process.listens:
+                return process
+        return None
 
     def responds(self, name):
-        return self.mac_is_up if name == MAC else bool(self.listener(name)) and not self.listener(name).frozen
+        if name == MAC:
+            return self.mac_is_up
+        process = self.listener(name)
+        return process is not None and not process.frozen
 
     def leaders(self):
         forced = [name for name in NODES if self.machines[name].is_forced]
@@ -349,25 +379,27 @@ class Cluster:
             self.program.sleep(math.ceil(seconds))
             return
         end = self.now + math.ceil(seconds)
+        for machine in self.machines.values():
+            machine.resume_checks()
         while True:
             actors = [actor for node in self.machines.values() for actor in (node.service, *node.processes.values())]
             actor = min(actors, key=lambda actor: actor.due)
             self._advance(min(end, actor.due))
             if actor.due > end:
                 return
-            with actor.machine.entered():
-                actor.wake()
+            actor.machine.wake(actor, quiet_until=end)
 
     def _advance(self, moment):
         if moment <= self.now:
             return
         self.now = moment
         self.heartbeats.update((name, moment) for name in (*self.machines, MAC) if self.responds(name))
+        leaders = self.leaders()
         self.fewest_voters = min(self.fewest_voters, self.count_voters())
-        self.last_leader = next(iter(self.leaders()), self.last_leader)
-        self.most_leaders = max(self.most_leaders, len(self.leaders()))
+        self.last_leader = next(iter(leaders), self.last_leader)
+        self.most_leaders = max(self.most_leaders, len(leaders))
         if moment >= self.next_gossip:
-            self.next_gossip = moment + 30
+            self.next_gossip = moment + ROUND_SECONDS
             self._gossip()
 
     def _gossip(self):
@@ -542,7 +574,8 @@ class Cluster:
             (procfs, "wait_for_exit", lambda pid, _timeout: pid not in self.current.processes),
             (module_utils._generation.preflight, "check_write_access", lambda _user, _paths: []),
             (shutil, "disk_usage", lambda _path: (10**12, 10**11, 9 * 10**11)),
-            # These two only save time. All files belong to root, and the keeper's source starts nothing.
+            # These three only save time. An exec takes none, all files belong to root, and the keeper starts nothing.
+            (procfs, "_read_after_exec", procfs._read_file),
             (safe_paths, "_walk", lambda path, actor, _links: (os.open(path, os.O_RDONLY | os.O_DIRECTORY), actor)),
             (discovery, "script_reader", without_keeper),
             # Threads would make the order of events depend on chance.

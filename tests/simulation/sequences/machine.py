@@ -44,6 +44,8 @@ class Process:
     """A process that does nothing. Subclasses act in `wake` when the time `due` has come."""
 
     name, adopts_orphans = "python3", False
+    # If its last `wake` was a routine check that found nothing to do: the seconds between two such checks.
+    idle_period = None
 
     def __init__(self, machine, argv, parent=INIT, unit=None, environment=(), directory="/", pid=None):
         self.machine, self.world, self.argv, self.parent, self.unit = machine, machine.world, argv, parent, unit
@@ -56,6 +58,10 @@ class Process:
     @property
     def children(self):
         return [process for process in self.machine.processes.values() if process.parent == self.pid]
+
+    def next_event(self):
+        """Return when it has to act, even if all its checks find nothing."""
+        return NEVER
 
     def publish(self):
         """Write the process's folder in /proc."""
@@ -112,7 +118,10 @@ class Program(Process):
 
     def __init__(self, machine, argv, function, **options):
         super().__init__(machine, argv, **options)
-        self._turn, self._yielded = threading.Semaphore(0), threading.Semaphore(0)
+        # Locks change hands several times faster than semaphores.
+        self._turn, self._yielded = threading.Lock(), threading.Lock()
+        self._turn.acquire()
+        self._yielded.acquire()
         self._thread = threading.Thread(target=self._run, args=(function,), daemon=True)
         self._result, self.due = None, self.world.now
         self._thread.start()
@@ -219,6 +228,8 @@ def _is_locked(path):
 
 class Service:
     """The unit ringrift-p2p, and the `systemctl` that controls it."""
+
+    idle_period = None
 
     def __init__(self, machine):
         self.machine, self.world = machine, machine.world
@@ -341,6 +352,8 @@ class Machine:
 
     def __init__(self, world, name, root, files):
         self.world, self.name, self.processes, self.boots = world, name, {}, 0
+        # The idle processes that skip their checks, each with the time of its next one.
+        self._postponed = {}
         system = {"/etc/passwd": "root:x:0:0::/root:/bin/sh\n", "/etc/group": "root:x:0:\n", "/proc/self/status": ""}
         programs = dict.fromkeys(
             [PYTHON, "/usr/bin/lsof", "/usr/bin/git", "/run/systemd/system/.keep", "/tmp/.keep"], ""
@@ -360,6 +373,26 @@ class Machine:
 
     def entered(self):
         return self.world.confined_to(self)
+
+    def wake(self, actor, quiet_until):
+        """Let a process or the service act. An idle one then skips its checks until that time, unless others act."""
+        actor.idle_period = None
+        with self.entered():
+            actor.wake()
+        if actor.idle_period is None:
+            self.resume_checks()
+            return
+        skipped_checks = (min(quiet_until, actor.next_event()) - actor.due) // actor.idle_period
+        if skipped_checks > 0:
+            actor.due = self._postponed[actor] = actor.due + skipped_checks * actor.idle_period
+
+    def resume_checks(self):
+        """Make the next check of each idle process due as if it had skipped none."""
+        now = self.world.now
+        for process, due in self._postponed.items():
+            if process.due == due and process.idle_period:
+                process.due = now + (due - now) % process.idle_period
+        self._postponed.clear()
 
     def power_off(self):
         self.service.main = None
