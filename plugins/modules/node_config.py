@@ -99,8 +99,7 @@ options:
       command_of:
         description:
           - Creates a shell script with the command that currently starts the node's orchestrator, its folder, and the
-            variables that its unit doesn't set. Later calls only remove from it what earlier releases of the
-            collection had added to the command.
+            variables that its unit doesn't set. Later calls keep that command.
           - The script may contain secrets, so it is created on the node and never shown. The default of O(files[].mode)
             is V(0700).
         type: dict

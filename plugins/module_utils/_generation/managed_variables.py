@@ -11,14 +11,10 @@ import os
 import typing as t
 
 from .._node import files
-from .._ringrift.launch import ELECTION_PASSWORD_VARIABLE, PREFER_PUBLIC_VARIABLE, VARIABLE_PREFIXES
-from .._starts.command_actions import MANAGED_HEADER
+from .._ringrift.launch import PREFER_PUBLIC_VARIABLE
 from .._starts.environment_files import as_environment, parse_environment_file
 from . import managed_files
-from .current_generation import read_current_generation
 from .history import History
-
-_ALWAYS_MANAGED = (PREFER_PUBLIC_VARIABLE, ELECTION_PASSWORD_VARIABLE)
 
 
 class ManagedVariables:
@@ -32,26 +28,15 @@ class ManagedVariables:
                 files.read(os.path.join(state_folder, "history.json"), managed_files.MAX_FILE_SIZE)
             )
 
-    def had_whole_command(self) -> bool:
-        """Return whether this node was managed by a release that wrote the whole command, together with node.conf."""
-        return managed_files.NODE_CONF in read_current_generation(self._folder)[1]
-
     def names(self, overridden: t.Collection[str]) -> set[str]:
         """Return the names of the variables that the collection has added. `overridden` are those that it sets now."""
-        managed = {*overridden, *_ALWAYS_MANAGED}
+        managed = {*overridden, PREFER_PUBLIC_VARIABLE}
         for text in (
             *self._versions(managed_files.SECRET_SETTINGS),
             *self._versions(managed_files.SETTINGS, stored=False),
         ):
             managed.update(_names_in(text))
-        # If the orchestrator was a program of the image's supervisord, variables of any name were copied.
-        replaced_program = any(
-            "supervisor" in path and not path.startswith("/etc/ringrift/") for path in self._history["origin"]
-        )
-        for text in self._versions(managed_files.NODE_CONF):
-            if MANAGED_HEADER in text and not replaced_program:
-                managed.update(name for name in _names_in(text) if not name.startswith(VARIABLE_PREFIXES))
-        # PYTHONPATH was copied too, and the orchestrator may not start without it.
+        # The orchestrator may not start without its PYTHONPATH.
         return managed - {"PYTHONPATH"}
 
     def _versions(self, path: str, stored: bool = True) -> t.Iterator[str]:

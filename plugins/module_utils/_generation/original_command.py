@@ -57,9 +57,6 @@ _TRANSIENT_VARIABLE = re.compile(
 )
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 _SYSTEMCTL_TIMEOUT = 30.0
-# This matches a line from `render_script` that sets a variable. The value is quoted by `shlex.quote`, and may span
-# lines.
-_EXPORT = re.compile(r"""^export (\w+)=(?:'[^']*'|"'"|[^\s'"])*\n""", re.MULTILINE)
 
 
 class OriginalCommand(t.NamedTuple):
@@ -78,8 +75,8 @@ def is_managed(text: str) -> bool:
 
 
 def desired_script(existing: str, request: CommandRequest, state_folder: str) -> str:
-    """Return the desired text of the script. An existing managed script is kept, and corrected if necessary."""
-    script = _saved_script(existing, request, state_folder)
+    """Return the desired text of the script. An existing managed script keeps its command."""
+    script = existing if is_managed(existing) else _new_script(request, state_folder)
     beginning, found, call = script.rpartition("\nexec ")
     has_prefix = PREFIX_VARIABLE in (request.get("overridden") or ())
     if found and has_prefix and PREFIX_VARIABLE not in script:
@@ -87,22 +84,13 @@ def desired_script(existing: str, request: CommandRequest, state_folder: str) ->
     return script
 
 
-def _saved_script(existing: str, request: CommandRequest, state_folder: str) -> str:
+def _new_script(request: CommandRequest, state_folder: str) -> str:
+    if request.get("is_first_start"):
+        return render_script(_as_start(request["otherwise"]), {})
     overridden = request.get("overridden") or ()
-    if not is_managed(existing):
-        if request.get("is_first_start"):
-            return render_script(_as_start(request["otherwise"]), {})
-        return create_script(
-            request["service"], request["port"], request["otherwise"], overridden, state_folder, request.get("user")
-        )
-    saved, variables = managed_options.find_in_saved_command(existing, overridden), ManagedVariables(state_folder)
-    if not (saved and variables.had_whole_command()):
-        return existing
-    # An earlier release saved the managed command of an even earlier release as if it were the original one.
-    beginning, parts = saved
-    managed_names = variables.names(overridden)
-    beginning = _EXPORT.sub(lambda line: "" if line.group(1) in managed_names else line.group(), beginning)
-    return f'{beginning} {" ".join(map(shlex.quote, parts.original))} "$@"\n'
+    return create_script(
+        request["service"], request["port"], request["otherwise"], overridden, state_folder, request.get("user")
+    )
 
 
 def create_script(
@@ -138,12 +126,9 @@ def _without_managed_settings(
     start: OriginalCommand, overridden: t.Collection[str], variables: ManagedVariables
 ) -> OriginalCommand:
     """Remove the options and variables that the managed files have added to a command."""
-    parts, managed_names = (
-        managed_options.split_arguments(list(start.arguments), overridden),
-        variables.names(overridden),
-    )
+    managed_names = variables.names(overridden)
     return start._replace(
-        arguments=parts.original if parts else start.arguments,
+        arguments=managed_options.original_arguments(start.arguments),
         environment={name: value for name, value in start.environment.items() if name not in managed_names},
     )
 

@@ -32,7 +32,6 @@ from .._ringrift.launch import (
     VOTERS_VARIABLE,
 )
 from .._starts import processes
-from .._starts.command_actions import MANAGED_HEADER
 from .._starts.environment_files import as_environment, format_environment, parse_environment_file
 from .managed_files import LAST_GOOD_FOLDER, MAX_FILE_SIZE, STAGED_GENERATION, TRIAL_LOCK
 from .path_states import PathStates
@@ -215,13 +214,6 @@ def _from_managed_files(old: t.Mapping[str, _File], new: t.Mapping[str, _File]) 
         # RingRift's orchestrator prefers the variable to the file, which will have another token.
         token = format_environment({TOKEN_VARIABLE: old[used].text.partition("\n")[0]})
         copies[_SETTINGS] = old[used]._replace(text=old[_SETTINGS].text + token)
-    node_conf = old.get(_NODE_CONF)
-    if node_conf and MANAGED_HEADER in node_conf.text and _COMMAND not in old and _NODE_CONF not in old[START].text:
-        # systemd passes on the variables of the new file.
-        old_variables, first_line = _variables(node_conf), old[START].text.partition("\n")[0]
-        added = sorted(_variables(new.get(_NODE_CONF)).keys() - old_variables.keys())
-        lines = [first_line, *(f"unset {name}" for name in added), "set -a", f'. "${{0%/*}}/{_NODE_CONF}"', "set +a"]
-        copies[START] = old[START]._replace(text=old[START].text.replace(first_line, "\n".join(lines), 1))
     return copies
 
 

@@ -31,6 +31,7 @@ from .._ringrift.launch import (
 )
 from .._ringrift.layout import ACCESS_POLICY, HOSTS_FILE, MODE_FILES, ROLES_FILE
 from .._starts import invocation, managed_options, venv_activation
+from .._starts.command_actions import MANAGED_HEADER
 from .._starts.environment_files import as_environment, is_true, parse_environment_file
 from .._starts.shell_parser import join_path
 from .._starts.systemd import parse_unit
@@ -66,7 +67,7 @@ _EXCEPTION = re.compile(r"(\w+(?:Error|Exception|Exit|Interrupt)): (.*)")
 # This finds the module that is missing, or the one that lacks a name, as in a circular import.
 _FAILED_IMPORT = re.compile(r"No module named '([^']+)'|cannot import name .* from (?:[a-z ]+ module )?'([^']+)'")
 # These settings of the managed unit depend on options of the role.
-UNIT_SETTINGS = ("NoNewPrivileges", "RestartSec", "TimeoutStopSec", "WatchdogSec")
+UNIT_SETTINGS = ("NoNewPrivileges", "WatchdogSec")
 
 
 def effective_seeds(
@@ -131,10 +132,7 @@ def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
     from .._release.checkout import Checkout, work_tree
 
     try:
-        if folder != node.path:
-            result["revision"] = releases.read_manifest(node.files, folder).get("revision")
-            return
-        if work_tree(node.files, folder):
+        if folder == node.path and work_tree(node.files, folder):
             checkout = Checkout(folder, node.files)
             result["revision"], result["revision_time"] = checkout.commit()
             result["version"] = checkout.version_text()
@@ -413,9 +411,14 @@ def written_files(node: ObservedNode) -> WrittenFiles:
         "environment": {**secrets.mask_secret_variables(managed_variables(node))},
         "staged": read_staged_generation(node.files.real(generations.STATE_FOLDER)),
         "last_change": _last_change(node),
-        "command_has_our_options": generations.NODE_CONF in path_states
-        and managed_options.find_in_saved_command(node.files.text(generations.COMMAND_FILE) or "") is not None,
+        "command_has_our_options": generations.NODE_CONF in path_states and _has_saved_whole_command(node),
     }
+
+
+def _has_saved_whole_command(node: ObservedNode) -> bool:
+    """Return whether the saved command is one that an early release has written, together with all of node.conf."""
+    variables, command = (node.files.text(path) or "" for path in (generations.NODE_CONF, generations.COMMAND_FILE))
+    return MANAGED_HEADER in variables and managed_options.extends_whole_command(command)
 
 
 def _last_change(node: ObservedNode) -> LastChange | None:

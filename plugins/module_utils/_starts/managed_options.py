@@ -1,72 +1,25 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Separates the options that the managed start script has added to a command line from the node's original ones.
-
-The script has had two forms. Both end with `--force-supervisor`, and some releases added `--kill-duplicates`:
-
-- Releases up to 1.2.0 wrote the whole command, except on systemd nodes in 1.2.0. It began with `--node-id`, `--port`
-  and `--ringrift-path`, followed by addresses, a few of the node's original options, and the operator's extra
-  arguments.
-- Later releases append `--node-id`, `--port` and the other options to the node's original command.
-"""
+"""Separates the options that the managed start script has added to a command line from the node's original ones."""
 
 from __future__ import annotations
 
-import shlex
+import re
 import typing as t
 
 _FINAL_OPTION = "--force-supervisor"
-_KILL_DUPLICATES = "--kill-duplicates"
-# These options came from the run plan. Each takes one value.
-PLANNED_OPTIONS = ("--advertise-host", "--peers", "--relay-peers")
-# Earlier releases copied these options from the node's original command. Each is listed with its number of values.
-_CARRIED_OVER = {
-    "--host": 1,
-    "--advertise-port": 1,
-    "--storage-type": 1,
-    "--sync-to-disk-interval": 1,
-    "--require-auth": 0,
-    "--training-only": 0,
-    "--no-zombie-check": 0,
-    _KILL_DUPLICATES: 0,
-}
+# Releases up to 1.2.0 wrote the whole command in this form, and 1.2.0 and 1.3.0 could save that as the original one.
+_EXTENDED_WHOLE_COMMAND = re.compile(
+    rf' --node-id \S+ --port \d+ --ringrift-path .* {_FINAL_OPTION}( --kill-duplicates)? (--node-id |"\$@")'
+)
 
 
-class SplitArguments(t.NamedTuple):
-    """The arguments of a command line that the managed start script has built."""
-
-    # These are the node's original arguments. They include any extra argument from an earlier release that can't be
-    # distinguished from them.
-    original: list[str]
-    # These are the added arguments, without `--node-id`, `--port` and the final options.
-    added: list[str]
-    # This is true if the script wrote the whole command.
-    whole_command: bool
-
-
-def split_arguments(arguments: t.Sequence[str], overridden: t.Container[str] = ()) -> SplitArguments | None:
-    """Split the arguments after the script's name. Return None if the managed start script did not build them.
-
-    `overridden` are the options that the managed script sets now. In a whole command, they do not count as original.
-    """
-    words = list(arguments[:-1] if arguments[-1:] == [_KILL_DUPLICATES] else arguments)
+def original_arguments(arguments: t.Sequence[str]) -> list[str]:
+    """Return the arguments without those that the start script appends, from `--node-id` and `--port` on."""
+    words = list(arguments)
     starts = [index for index in range(len(words) - 4) if words[index] == "--node-id" and words[index + 2] == "--port"]
-    if not starts or words[-1] != _FINAL_OPTION:
-        return None
-    start = starts[-1]
-    rest = words[start + 4 : -1]
-    if start > 0 or rest[:1] != ["--ringrift-path"]:
-        return SplitArguments(words[:start], rest, whole_command=False)
-    original, rest = rest[:2], rest[2:]
-    added: list[str] = []
-    while rest and rest[0] in PLANNED_OPTIONS:
-        added, rest = added + rest[:2], rest[2:]
-    while rest and rest[0] in _CARRIED_OVER:
-        length = 1 + _CARRIED_OVER[rest[0]]
-        (added if rest[0] in overridden else original).extend(rest[:length])
-        rest = rest[length:]
-    return SplitArguments(original, added + rest, whole_command=True)
+    return words[: starts[-1]] if starts and words[-1] == _FINAL_OPTION else words
 
 
 def option_names(arguments: t.Iterable[object]) -> set[str]:
@@ -74,15 +27,6 @@ def option_names(arguments: t.Iterable[object]) -> set[str]:
     return {str(argument).partition("=")[0] for argument in arguments if str(argument).startswith("--")}
 
 
-def find_in_saved_command(script: str, overridden: t.Container[str] = ()) -> tuple[str, SplitArguments] | None:
-    """Find a managed command that an earlier release saved as the original one, in `/etc/ringrift/command`.
-
-    Returns the text of the script up to the arguments, and the split arguments, or None if there is no such command.
-    """
-    start = script.find(" --node-id ", script.rfind("\nexec "))
-    try:
-        words = shlex.split(script[start:]) if start > 0 else []
-    except ValueError:
-        return None
-    parts = split_arguments(words[:-1], overridden) if words[-1:] == ["$@"] else None
-    return (script[:start], parts) if parts and parts.whole_command else None
+def extends_whole_command(text: str) -> bool:
+    """Return whether a command line or a saved command appends the managed options to a command of an early release."""
+    return _EXTENDED_WHOLE_COMMAND.search(text) is not None

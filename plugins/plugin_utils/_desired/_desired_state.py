@@ -28,7 +28,6 @@ from .._facts import _features
 from .._facts._facts import file_digest, file_mode, has_file
 from . import (
     _drop_in,
-    _earlier_release,
     _firewall,
     _migrations,
     _operator_settings,
@@ -42,9 +41,8 @@ from ._node_settings import DEFAULT_PYTHON
 from ._types import Generation, NodeSettings, ProcessDependencies
 
 ON_START_HOOK = f"if [ -x {_paths.ON_START} ]; then\n    {_paths.ON_START} || true\nfi\n"
-# The prefix of each generation's identity, with systemd and in containers. It has to change whenever
-# `DesiredNode.depends_on` covers different values. Nodes with an older prefix are then not restarted for the new
-# identity. Instead, their running process is compared with the settings.
+# The prefix of each generation's identity, with systemd and in containers. The same settings must keep their identity
+# in every release, because another one restarts the node.
 IDENTITY_PREFIX, CONTAINER_IDENTITY_PREFIX = "4-", "5-"
 
 
@@ -265,14 +263,7 @@ class DesiredNode:
             return False
         if self.has_firewall and _migrations.has_rejected_firewall_rules(self.observation, self.rendered):
             return False
-        is_current = generation.startswith(self.identity_prefix)
-        if is_current and not has_file(self.observation, original_command.PATH):
-            return False
-        if is_current:
-            return bool(generation == self._identity())
-        if not _earlier_release.runs_with(generation, self.observation):
-            return False
-        return not _earlier_release.differences(self._layout(), self.secrets(), self.observation)
+        return has_file(self.observation, original_command.PATH) and generation == self._identity()
 
     def _files_changed(self, written: t.Mapping[str, str | None]) -> bool:
         """Return whether files differ from what was `written`, or have modes that are too permissive."""
@@ -287,8 +278,7 @@ class DesiredNode:
             if path not in operator_owned
         ):
             return True
-        # The first release, which had no such lock guard, wrote world-readable variables.
-        return _paths.LOCK_GUARD in written and any(
+        return any(
             int(file_mode(self.observation, path) or "0", 8) & ~int(mode, 8) for path, mode in self._modes().items()
         )
 
@@ -327,9 +317,6 @@ class DesiredNode:
         members = [_rendering.firewall_members(self.allowed).copy()] if self.has_firewall else []
         files = [*rendered, hosts_file, *members]
         digests = self._digests([*files, *secrets])
-        if original_command.PATH in self.files_to_correct:
-            # Its digest never leaves the node, so any value reports it as different.
-            digests[original_command.PATH] = "corrected"
         startup_edits, remove = _original_startup.disable_other_startups(
             self.observation,
             [] if self.systemd else settings["on_start_hooks"],

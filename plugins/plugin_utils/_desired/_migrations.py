@@ -5,40 +5,37 @@
 
 import typing as t
 
-from ...module_utils._generation import original_command
 from ...module_utils._generation.entries import FileEntry
+from ...module_utils._generation.managed_files import SETTINGS
 from ...module_utils._node import firewall
 from ...module_utils._observation.schema import Observation
+from ...module_utils._starts import managed_options
 from .._facts._facts import file_digest, has_file
-from . import _drop_in, _paths, _rendering, _saved_command
+from . import _drop_in, _paths, _rendering
+
+# Releases 1.4.0 to 5.0.0 set this variable when they corrected a saved command. It is part of the node's identity.
+CORRECTED_VARIABLE = "ORCHESTRATOR_COMMAND_CORRECTED"
+
+
+def has_outdated_startup(observation: Observation) -> bool:
+    """Return whether the node starts with a command that a release before 1.4.0 has written in place of its own."""
+    written = observation["written"]
+    has_former_variables = written["files"].get(_paths.NODE_CONF) and not written["files"].get(SETTINGS)
+    return bool(has_former_variables or written["command_has_our_options"])
+
+
+def runs_outdated_command(observation: Observation) -> bool:
+    """Return whether the process still has such a command below the managed options. Its port is not the operator's."""
+    running = observation["running"]
+    was_managed = running["generation"] and _paths.NODE_CONF in observation["written"]["files"]
+    return bool(was_managed) and managed_options.extends_whole_command(" ".join(running["argv"]))
 
 
 def files_to_correct(observation: Observation) -> list[str]:
     """Return the files that an earlier release wrote incorrectly. They are rewritten even if others are kept."""
-    paths = [original_command.PATH] if _saved_command.needs_correction(observation) else []
     service = observation["service"]
-    if service["has_harmful_stop"] and service["stop_commands"] and has_file(observation, _drop_in.DROP_IN_PATH):
-        paths.append(_drop_in.DROP_IN_PATH)
-    return paths
-
-
-def awaits_restart(observation: Observation) -> bool:
-    """Return whether a run of one of the first releases has written a unit that has never been started.
-
-    Such a run always restarted the node next, so it must have been killed before that. Later releases also write
-    files that can wait for the next start. Their generations have a prefix.
-    """
-    written = observation["written"]
-    generation, files = written["generation"], written["files"]
-    next_start = observation["next_start"]
-    return bool(
-        generation
-        and "-" not in generation
-        and observation["running"]["pid"]
-        and files.get(_paths.UNIT)
-        and next_start["location"] == _paths.UNIT
-        and all(file_digest(observation, path) == sha256 for path, sha256 in files.items())
-    )
+    keeps_harmful_stop = service["has_harmful_stop"] and service["stop_commands"]
+    return [_drop_in.DROP_IN_PATH] if keeps_harmful_stop and has_file(observation, _drop_in.DROP_IN_PATH) else []
 
 
 def node_name_edit(name: str, observation: Observation) -> list[FileEntry]:

@@ -29,13 +29,13 @@ from ...module_utils._ringrift.launch import (
 from ...module_utils._ringrift.layout import SCRIPT
 from .._base._node_plan import NodePlan
 from .._facts import _facts, _features, _work_switches
-from . import _adoption, _original_startup, _paths, _ports, _saved_command
+from . import _adoption, _migrations, _original_startup, _paths, _ports
 from ._types import NodeSettings, OriginalStartupSummary
 
 # It records a wrong public address for later runs that can't probe it, such as one with a limit.
 WRONG_ADDRESS_VARIABLE = "ORCHESTRATOR_WRONG_ADDRESS"
 # These variables are kept once they are set. Without them, a node would lose its state or become a second leader.
-PERSISTENT_VARIABLES = (CONSENSUS_VARIABLE, RAFT_VARIABLE, STATE_DIR_VARIABLE, _saved_command.CORRECTED_VARIABLE)
+PERSISTENT_VARIABLES = (CONSENSUS_VARIABLE, RAFT_VARIABLE, STATE_DIR_VARIABLE, _migrations.CORRECTED_VARIABLE)
 _NO_ZOMBIE_CHECK = "--no-zombie-check"
 
 
@@ -89,7 +89,6 @@ def environment(node_id: str, settings: NodeSettings, plan: NodePlan, observatio
         **dict.fromkeys(HEALER_SWITCHES, "0" if plan["coordinator"] and not settings["remote_healers"] else None),
         **_work_switches.desired(settings["autostart"], observation),
         original_command.PYTHON_VARIABLE: settings["python"] if "python" in settings["asked"] else None,
-        _saved_command.CORRECTED_VARIABLE: "1" if _saved_command.needs_restart(observation) else None,
         "PYTHONPATH": folder,
         original_command.FOLDER_VARIABLE: folder,
         original_command.SCRIPT_VARIABLE: SCRIPT if folder else None,
@@ -118,7 +117,7 @@ def arguments(
     can_check = checks_now or observation["tools"]["lsof"] is not False
     managed_options = {
         _NO_ZOMBIE_CHECK,
-        *([_original_startup.ADVERTISE_PORT] if _saved_command.has_saved_port(observation) else []),
+        *([_original_startup.ADVERTISE_PORT] if _migrations.runs_outdated_command(observation) else []),
     }
     options = {*set(original["options"]) - managed_options, *(str(word).partition("=")[0] for word in extra_args)}
     return [*_original_startup.planned_arguments(options, advertise_port, can_check), *extra_args]

@@ -19,21 +19,18 @@ SECRETS = secrets.VARIABLES_FILE
 # Earlier releases installed supervisord in containers.
 SUPERVISORD = "/etc/ringrift/supervisord.conf"
 SUPERVISORCTL = "/etc/ringrift/supervisorctl"
-SUPERVISOR_PROGRAMS = ("/etc/ringrift/supervisord", SUPERVISORCTL)
 ON_START = "/etc/ringrift/on-start"
 UNIT = "/etc/systemd/system/ringrift-p2p.service"
 LOCK_GUARD_UNIT = "/etc/systemd/system/ringrift-p2p-lock-guard.service"
 ENABLED_LINK = "/etc/systemd/system/multi-user.target.wants/ringrift-p2p.service"
 NEEDRESTART, NEEDRESTART_EXCEPTION = "/etc/needrestart/needrestart.conf", "/etc/needrestart/conf.d/ringrift-p2p.conf"
-RUNTIME = "/var/lib/ringrift-p2p/runtime"
 QUARANTINE = "/var/lib/ringrift-p2p/quarantine"
 # Files that only some settings need. They are removed when the settings no longer need them.
 OPTIONAL = (
     KEEPER,
     WITHOUT_SWIM,
     NEEDRESTART_EXCEPTION,
-    SUPERVISORD,
-    *SUPERVISOR_PROGRAMS,
+    SUPERVISORCTL,
     SECRETS,
     FORMER_TOKEN,
     original_command.PATH,
@@ -56,5 +53,4 @@ MANAGED = (
     NEEDRESTART,
     *OPTIONAL,
     _original_startup.LEGACY_DROP_IN_PATH,
-    f"{RUNTIME}/current/RELEASE.json",
 )

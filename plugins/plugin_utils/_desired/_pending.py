@@ -8,7 +8,7 @@ import typing as t
 from ...module_utils._node import firewall
 from ...module_utils._ringrift.launch import HEALER_SWITCHES
 from .._facts._facts import file_digest
-from . import _firewall, _migrations, _paths
+from . import _firewall, _paths
 
 if t.TYPE_CHECKING:
     from ._desired_state import DesiredNode
@@ -19,7 +19,6 @@ def requested_changes(node: DesiredNode) -> list[str]:
     changes = ["update"] if node.update_due else []
     generation = node.observation["running"]["generation"]
     if generation is None:
-        changes += ["restart"] * _migrations.awaits_restart(node.observation)
         return changes + node.settings["unmet"]
     changes += ["corrections"] if node.files_to_correct else []
     # The managed files started it, and their identity covers everything that the process depends on.

@@ -43,7 +43,7 @@ def unmet_options(requested: t.Container[str], settings: NodeSettings, observati
         "consensus": has_variables,
         "environment": has_variables,
         "extra_args": set(arguments) <= set(running["argv"]),
-        "path": settings["path"] in (software["path"], software["folder"], running["directory"]),
+        "path": settings["path"] in (software["path"], running["directory"]),
         # The original startup configuration has no sandbox.
         "sandbox": not settings["sandbox"],
         "service_manager": settings["service_manager"] == observation["service"]["manager"],

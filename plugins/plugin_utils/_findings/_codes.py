@@ -25,9 +25,9 @@ Code = t.Literal[
     "RECURRING_ERROR", "RELAY_SHORTAGE", "REMOTE_HEALER", "RESTART_LOOP", "RESTART_PENDING", "REVISION_SKEW",
     "RIVAL_MANAGER", "SAME_MACHINE", "SEEDS_NOT_LASTING", "SEEDS_OVERLAY_ONLY", "SEEDS_REFUSED", "SEEDS_UNREACHABLE",
     "SEED_DEAD", "SEED_FOREIGN", "SEED_RETIRED", "SERVICE_DOWN", "SERVICE_HUNG", "SERVICE_SLOW", "STALE_LOCK",
-    "STARTED_ELSEWHERE", "STARTING", "START_CONFLICT", "START_LIMIT_HIT", "STATUS_UNREADABLE", "TOKEN_MISMATCH",
-    "TORCH_INCOMPATIBLE", "TORCH_WITHOUT_CUDA", "TRAINING_KILLED", "TRAINING_LOOP", "UNPROTECTED", "UNREACHABLE",
-    "VOTERS_DIFFER", "VOTER_UNFIT", "WORK_STUCK", "ZOMBIES",
+    "STARTED_ELSEWHERE", "STARTING", "STARTUP_OUTDATED", "START_CONFLICT", "START_LIMIT_HIT", "STATUS_UNREADABLE",
+    "TOKEN_MISMATCH", "TORCH_INCOMPATIBLE", "TORCH_WITHOUT_CUDA", "TRAINING_KILLED", "TRAINING_LOOP", "UNPROTECTED",
+    "UNREACHABLE", "VOTERS_DIFFER", "VOTER_UNFIT", "WORK_STUCK", "ZOMBIES",
 ]  # fmt: skip
 # `other` is not a tag: such repairs only run without `--tags`. Skipping `restart` forbids all restarts.
 RepairKind = t.Literal["locks", "seeds", "gpu_roles", "relays", "restart", "other"]
@@ -178,6 +178,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "STALE_LOCK": CodeEntry(Trait.CAUSE | Trait.JOINING, tag="locks", probes=("locks",)),
     "STARTED_ELSEWHERE": CodeEntry(Trait.CAUSE | Trait.SKIPPED),
     "STARTING": CodeEntry(Trait.CONSEQUENCE, symptom_of="service"),
+    "STARTUP_OUTDATED": CodeEntry(Trait.CAUSE | Trait.SKIPPED),
     "START_CONFLICT": CodeEntry(Trait.CAUSE, probes=("start_mechanisms", "starts")),
     "START_LIMIT_HIT": CodeEntry(Trait.CAUSE, symptom_of="service"),
     "STATUS_UNREADABLE": CodeEntry(Trait.CAUSE, symptom_of="service"),

@@ -13,7 +13,7 @@ Cause = t.Literal[
     "DUPLICATE_PROCESS", "START_CONFLICT.several", "START_CONFLICT.ignored_edit", "NOT_ENABLED",
     "RIVAL_MANAGER.watchdog", "RIVAL_MANAGER.user_unit", "RIVAL_MANAGER.supervisor", "PIPELINE_MANAGER",
     "REMOTE_HEALER.switched_on", "REMOTE_HEALER.no_switch", "UNPROTECTED.no_keeper", "UNPROTECTED.needs_restart",
-    "UNPROTECTED.still_in_maintenance", "KEEPER_OUTDATED",
+    "UNPROTECTED.still_in_maintenance", "KEEPER_OUTDATED", "STARTUP_OUTDATED",
 ]  # fmt: skip
 
 
@@ -120,5 +120,14 @@ CAUSES: dict[Cause, Entry] = {
         "it would harm.",
         "The keeper of release 1.3.0 normally stays while the node runs jobs.",
         first=PROTECT,
+    ),
+    "STARTUP_OUTDATED": Entry(
+        "high",
+        "A release before 1.4.0 has set up the node, so runs skip it",
+        "Restart it once with release 5.0.0. In a clone of this collection, run "
+        "`git archive --prefix=p2p-5.0.0/ 84024903 | tar -x -C ~`. Then, in your usual folder, run "
+        "`ansible-playbook ~/p2p-5.0.0/playbooks/restart.yml -l <node>`.",
+        "That restart waits for jobs and keeps quorum, like any other. `rollback` and `uninstall` work without it.",
+        first=DIAGNOSE,
     ),
 }

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report the nodes that runs skip: those in maintenance, and those without an orchestrator of their own.
+"""Report the nodes that runs skip: those in maintenance, without an orchestrator of their own, or not upgraded.
 
 All functions are pure.
 """
@@ -10,10 +10,11 @@ import typing as t
 
 from ....module_utils._node import maintenance as maintenance_file
 from ....module_utils._observation.schema import Observation
-from ..._desired import _paths
+from ..._desired import _migrations, _paths
 from ..._facts import _failure_detector
 from ..._facts._facts import (
     Observations,
+    has_code,
     has_deployed_code,
     has_file,
     has_started,
@@ -123,15 +124,17 @@ def with_embedded_orchestrator(observations: Observations) -> dict[str, Finding]
     return findings
 
 
-def with_deployed_code(observations: Observations) -> dict[str, Finding]:
-    """Return findings for nodes that run code which a release before 4.0.0 has copied from the controller."""
-    return {
-        name: _findings.make(
-            "DEPLOYED_CODE", name, [f"it runs from {observation['orchestrator']['folder']}"], {"node": name}
-        )
-        for name, observation in observations.items()
-        if has_deployed_code(observation)
-    }
+def awaiting_upgrade_step(observations: Observations) -> dict[str, Finding]:
+    """Return findings for nodes that an earlier release has left in a state which runs can only roll back."""
+    findings = {}
+    for name, observation in observations.items():
+        if has_deployed_code(observation):
+            evidence = [f"it runs from {observation['orchestrator']['folder']}"]
+            findings[name] = _findings.make("DEPLOYED_CODE", name, evidence, {"node": name})
+        elif has_code(observation) and _migrations.has_outdated_startup(observation):
+            evidence = [f"{_paths.START} runs that release's command instead of the node's own"]
+            findings[name] = _findings.make("STARTUP_OUTDATED", name, evidence, {"node": name})
+    return findings
 
 
 def left_by_run(view: ClusterView) -> t.Iterator[Finding]:

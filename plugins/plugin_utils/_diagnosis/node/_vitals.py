@@ -22,7 +22,7 @@ def of(observation: Observation) -> NodeVitals:
     software, view, journal = observation["orchestrator"], observation["view"], observation["journal"]
     # RingRift's orchestrator reports a version such as `main@2aa9f89`.
     reported = ((view["version"] if view else None) or "").partition("@")[2]
-    revision = software["running_revision"] or software["revision"] or reported or software["release"]
+    revision = software["running_revision"] or software["revision"] or reported or None
     # A watcher also records the exits that somebody has asked for. It does not know their status.
     crashes = _crashes.recent_crashes(observation)
     exits = [crash["time"] for crash in journal["exits"] if crash["status"] is not None or crash in crashes]

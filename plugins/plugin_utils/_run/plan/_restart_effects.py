@@ -14,9 +14,6 @@ from ....module_utils._starts.environment_files import is_true
 from ..._desired import _desired_state, _pending, _rendering
 from ..._facts._facts import has_file
 
-# These requests only finish the work of an earlier release, and change no setting.
-_NO_NEW_SETTINGS = {"corrections", "restart"}
-
 
 def keeper_holds_jobs(observation: Observation, service_files: t.Mapping[str, str] | None) -> bool:
     """Return whether the keeper would hold the jobs during a restart.
@@ -58,9 +55,7 @@ def untested(node: _desired_state.DesiredNode, replaces_working_process: bool) -
     if in_use:
         is_new = generation != in_use
     else:
-        is_new = bool(running["pid"]) and (
-            replaces_working_process or bool({*_pending.requested_changes(node)} - _NO_NEW_SETTINGS)
-        )
+        is_new = bool(running["pid"]) and (replaces_working_process or bool(_pending.requested_changes(node)))
     if not (is_new or node.update_due):
         return None
     return {"stage": node.update_due or _restricts_service(node), "manual_restart": not node.settings["restart"]}

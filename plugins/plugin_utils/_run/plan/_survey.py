@@ -223,8 +223,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     report_only = {**same_machine, **_skipped_nodes.started_elsewhere(observations)}
     report_only.update(_skipped_nodes.shared_folder(observations, inputs.others))
     report_only.update(_skipped_nodes.with_embedded_orchestrator(observations))
-    deployed = _skipped_nodes.with_deployed_code(observations)
-    report_only.update(deployed)
+    outdated = _skipped_nodes.awaiting_upgrade_step(observations)
+    report_only.update(outdated)
     invalid = {name: item["observation_invalid"] for name, item in observed.items() if item.get("observation_invalid")}
     views = {**inputs.outside, **{name: observation["view"] for name, observation in observations.items()}}
 
@@ -272,7 +272,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     report_only = {**_skipped_nodes.named_as_other_member(observations, managed), **report_only}
     reported_state = _cluster_view.evaluate_cluster(views, members, voters, invalid)
     # Nodes in `p2p_gone` may respond again, but they are not members.
-    skipped = report_only.keys() - (deployed if inputs.request.rolls_back else ())
+    skipped = report_only.keys() - (outdated if inputs.request.rolls_back else ())
     reached = {name: item for name, item in observations.items() if name in is_member and name not in skipped}
     learned_addresses = _tailscale_addresses.missing_address_edits(cluster["hosts"], reached)
     cluster["hosts"] = _tailscale_addresses.with_addresses(cluster["hosts"], learned_addresses)

@@ -406,7 +406,7 @@ def test_source_is_told_of_what_our_start_would_run(started_in: str, folder: str
         "a" * 16,
         "field",
     )
-    assert orchestrator["revision"] == ("c" * 40 if released else None)
+    assert orchestrator["revision"] is None
     assert seen["seeds"]["effective"] == ["203.0.113.2:8770" if released else "203.0.113.1:8770"]
     assert [item["file"] for item in seen["seeds"]["literals"]] == [folder + "/scripts/p2p_orchestrator.py"]
     assert (

@@ -173,9 +173,9 @@ def test_root_never_runs_a_users_files_in_a_container():
     assert {files(result)[path]["owner"] for path in (_paths.ON_START, _paths.KEEPER, _paths.START)} == {"root"}
 
 
-def test_a_container_of_an_earlier_release_loses_its_supervisord_and_gets_its_name_back():
-    ours = {path: {"exists": True, "sha256": "0"} for path in (_paths.SUPERVISORD, *_paths.SUPERVISOR_PROGRAMS)}
-    written = {"generation": "4-1", "files": {_paths.NODE_CONF: "0"}, "environment": {}}
+def test_a_container_of_an_earlier_release_loses_its_supervisorctl_and_gets_its_name_back():
+    ours = {_paths.SUPERVISORCTL: {"exists": True, "sha256": "0"}}
+    written = {"generation": "5-1", "files": {_paths.NODE_CONF: "0"}, "environment": {}}
     case = CASES["field-container"]
     result = made("n", {**case, "observation": {**case["observation"], "files": ours, "written": written}})
     assert {*result["wanted"]["remove"]} == {*ours}

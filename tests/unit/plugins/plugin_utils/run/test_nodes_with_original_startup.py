@@ -10,7 +10,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation import or
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _desired_state, _paths, _rendering
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _paths, _rendering
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.tests.support import healthy
 from ansible_collections.ringrift.p2p.tests.support.untouched_cluster import (
@@ -55,32 +55,6 @@ def test_only_the_node_that_is_not_connected_is_repaired(observed):
     healthy.unheard(observed, WORKER)
     judgement = judge(observed)
     assert judgement["configure"] == [WORKER] and judgement["waves"] == [[WORKER]]
-
-
-@pytest.mark.parametrize(
-    ("generation", "next_start", "restarts"),
-    [
-        ("0123456789abcdef", _paths.UNIT, True),
-        # The operator has returned to their own startup configuration.
-        ("0123456789abcdef", "/etc/cron.d/ringrift", False),
-        # Later releases write files that can wait.
-        (f"{_desired_state.IDENTITY_PREFIX}0123456789abcd", _paths.UNIT, False),
-        ("3-0123456789abcd", _paths.UNIT, False),
-    ],
-)
-def test_a_restart_that_a_killed_run_of_an_earlier_release_left_pending_is_done(
-    observed, generation, next_start, restarts
-):
-    seen = observed[WORKER]["observation"]
-    written = dict.fromkeys((_paths.UNIT, _paths.START, _paths.NODE_CONF), "e" * 64)
-    seen["files"] = {path: {"exists": True, "sha256": digest, "mode": "0600"} for path, digest in written.items()}
-    seen["written"] = {"generation": generation, "files": written, "unit": {}, "environment": {}}
-    seen["next_start"] = {"kind": "unit", "name": "ringrift-p2p.service", "location": next_start}
-    judgement = judge(observed)
-    assert judgement["waves"] == [[WORKER]] * restarts
-    # Somebody has changed the files since.
-    seen["files"][_paths.UNIT]["sha256"] = "f" * 64
-    assert judge(observed)["waves"] == []
 
 
 def test_a_connected_node_is_not_changed_for_seeds_that_do_not_respond(observed):
