@@ -75,7 +75,7 @@ def test_each_command_of_the_released_manual_is_accepted_or_has_an_upgrade_step(
     starts = "ansible-playbook|ansible-doc|make|-e|--(?:skip-)?tags"
     shown = {command for text in texts for command in commands.commands(text, starts)}
     ours = [command for command in shown if re.match(f"({starts}) ", command)]
-    assert len(ours) == 55
+    assert len(ours) == 56
     assert set().union(*map(refused_names, ours)) == STEPS.keys()
     items = re.split(r"\n(?=[-|#] ?)", (source.ROOT / "docs/reference/upgrading.md").read_text(encoding="utf-8"))
     for name, step in STEPS.items():

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A training that 4.0.0 has started continues through the upgrade. Its runner and today's are real processes."""
+"""A training that a release has started continues through the upgrade. Its runner and today's are real processes."""
 
 import base64
 import json
@@ -11,7 +11,10 @@ import sys
 import textwrap
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._training import records
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import since
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a private /etc")]
 
@@ -27,7 +30,8 @@ sys.exit(result.get("msg"))
 """
 
 
-def test_the_new_runner_takes_over_between_two_iterations_of_a_container(tmp_path):
+@pytest.mark.parametrize("commit", since("a55e64dc"))
+def test_the_new_runner_takes_over_between_two_iterations_of_a_container(tmp_path, commit):
     code, work = tmp_path / ".code/a", tmp_path / "lane"
     for folder in (code / "scripts", code / "venv/bin", work / "models", tmp_path / "upper", tmp_path / "overlay"):
         folder.mkdir(parents=True)
@@ -38,13 +42,16 @@ def test_the_new_runner_takes_over_between_two_iterations_of_a_container(tmp_pat
     version = {"commit": "a", "code": str(code), "options": ["--games-per-iter=80"], "attempt": ""}
     old = {"format": 1, "name": "lane", "controller": "c", "placement": "p", "user": "root", "base": str(tmp_path)}
     old.update(source="first.pth", hooks=[f"{tmp_path}/onstart.sh"], iterations=2, version=version, is_stopping=False)
-    new = {**old, "format": 2, "version": {**version, "variables": "", "gpus": []}}
+    has_first_format = commit == "a55e64dc"
+    if not has_first_format:
+        old.update(format=2, version={**version, "variables": "", "gpus": []})
+    new = {**records.entry_of(json.dumps(old)), "format": records.FORMAT}
 
     def start(collection, entry):
         argument = base64.b64encode(json.dumps(entry).encode()).decode()
         return f"PYTHONPATH={collection}/playbooks/collections {sys.executable} start.py {argument}"
 
-    with source.tree("a55e64dc") as release:
+    with source.tree(commit) as release:
         script = f"""
             mount -t overlay none -o lowerdir=/etc,upperdir=upper,workdir=overlay /etc
             {start(release, old)}
@@ -57,6 +64,8 @@ def test_the_new_runner_takes_over_between_two_iterations_of_a_container(tmp_pat
 
     assert (work / "models/best.pth").read_text() == "first+1+2"
     log, state = (tmp_path / "lane.log").read_text(), json.loads((tmp_path / ".state.json").read_text())
-    assert "runner: starting an iteration after 1" in log
-    assert "after 0" not in log
-    assert (state["format"], state["failures"], state["trusted"]) == (2, 0, new["version"])
+    assert (tmp_path / "upper/ringrift-training" / records.RUNNER).read_bytes() == _node_code.runner()
+    assert log.count("runner: starting an iteration after 1") == 1
+    # The runner of 4.0.0 does not log its iterations.
+    assert log.count("after 0") == (0 if has_first_format else 1)
+    assert (state["format"], state["failures"], state["trusted"]) == (records.FORMAT, 0, new["version"])

@@ -25,6 +25,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import reque
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.module_utils._training import records as training_records
+from ansible_collections.ringrift.p2p.plugins.module_utils._training import variables
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _network_archive
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._network_archive import Archive
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _validation
@@ -69,6 +70,7 @@ GENERATIONS = {
     "d2b29d11": ["ninth-2", "ninth-1"],
     "52661b40": ["tenth-2", "tenth-1"],
     "a55e64dc": ["eleventh-2", "eleventh-1"],
+    "84024903": ["twelfth-2", "twelfth-1"],
 }
 
 
@@ -468,7 +470,7 @@ def test_an_unfinished_task_is_read(place):
     assert (entry["task"]["nodes"], entry["task"]["commit"]) == (["vast-1"], "b" * 40)
 
 
-@pytest.mark.parametrize("sample", since("a55e64dc"), indirect=True)
+@pytest.mark.parametrize("sample", ["a55e64dc"], indirect=True)
 def test_a_declared_training_keeps_its_version_and_its_series(place):
     entry = training_records.entry_of((place / "trainings/entry.json").read_text())
     state = training_records.state_of(entry, (place / "trainings" / training_records.STATE).read_text())
@@ -484,6 +486,60 @@ def test_a_declared_training_keeps_its_version_and_its_series(place):
     assert (saved.owners["lane"]["placement"], saved.owners["lane"]["started_after"]) == (entry["placement"], 0)
     assert (own["iteration"], own["commit"], own["options"]) == (2, "4b61345", entry["version"]["options"])
     assert _network_archive.series_of(f"{place}/networks", "vast-1")[0].verified_set()
+
+
+def contains(read, stored):
+    """Return whether everything that was stored has been read. A later format has another number and more keys."""
+    if not isinstance(stored, dict):
+        return read == stored
+    return all(key in read and contains(read[key], value) for key, value in stored.items() if key != "format")
+
+
+@pytest.mark.parametrize("sample", since("84024903"), indirect=True)
+def test_the_records_of_a_training_are_read_whole(place):
+    entry_text, state_text = ((place / "trainings" / name).read_text() for name in ("entry.json", ".state.json"))
+    entry = training_records.entry_of(entry_text)
+    state = training_records.state_of(entry, state_text)
+    assert contains(_validation.checked(entry, training_records.Entry), json.loads(entry_text))
+    assert contains(_validation.checked(state, training_records.State), json.loads(state_text))
+    assert training_records.untried_version(entry, state) is None
+    own = json.loads(
+        (place / "trainings" / os.path.basename(variables.path_of(entry["version"]["variables"]))).read_text()
+    )
+    assert variables.digest(own) == state["trusted"]["variables"]
+
+
+@pytest.mark.parametrize("sample", since("84024903"), indirect=True)
+@pytest.mark.parametrize(
+    ("node", "iteration", "network"),
+    [("vast-1", 2, "second network"), ("vast-2", 0, "untrained"), ("lambda-1", 1, "own network")],
+)
+def test_each_kind_of_series_is_read_whole(place, node, iteration, network):
+    (series,) = _network_archive.series_of(f"{place}/networks", node)
+    assert contains(series.record, json.loads((series.folder / "series.json").read_text()))
+    assert series.is_intact()
+    assert series.verified_set()["iteration"] == iteration
+    assert (series.set_folder / "models/best.pth").read_text() == network
+
+
+@pytest.mark.parametrize("sample", since("84024903"), indirect=True)
+def test_the_controller_still_owns_its_trainings(place, monkeypatch):
+    monkeypatch.setenv("HOME", f"{place}/home")
+    declared = dict.fromkeys(("lane", "new"), {"source": "~/start.pth", "is_series": False})
+    saved = _saved_trainings.read({"p2p_networks_directory": f"{place}/networks", "p2p_trainings": declared})
+    for name, folder in (("lane", "vast-1/lane-1"), ("new", "vast-2/new-1")):
+        assert contains(saved.owners[name], json.loads((place / "networks" / folder / "training.json").read_text()))
+        assert saved.owners[name]["controller"] == saved.controller
+    own = saved.sources["lane"].own
+    assert (own["iteration"], own["commit"], own["options"]) == (2, "4b61345", ["--board-type=hex8"])
+    assert saved.sources["new"].own["first_network"] == saved.sources["new"].named["first_network"]
+
+
+@pytest.mark.parametrize("sample", since("84024903"), indirect=True)
+def test_the_progress_of_a_loop_in_the_last_report_is_read_whole(place):
+    stored = json.loads((place / "checks/latest/report.json").read_text())
+    (loop,) = _history.parse(stored)["activity"]["loops"]["lambda-node-1"]
+    assert contains(loop, stored["history"]["activity"]["loops"]["lambda-node-1"][0])
 
 
 @pytest.mark.parametrize("sample", ["52661b40"], indirect=True)
