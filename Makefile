@@ -128,7 +128,7 @@ lint-python: setup ## ruff, mypy, import-linter and antsibull-docs
 # Its own ANSIBLE_HOME: ansible-lint looks there first, and a collection that is installed there must not stand in for this one.
 lint-ansible: setup ## ansible-lint with the profile production
 	rm -rf .cache/lint
-	ANSIBLE_HOME=$(CURDIR)/.cache/lint P2P_DISTRIBUTED_HOSTS=$(CURDIR)/docs/distributed_hosts.example.yaml $(BIN)/ansible-lint --offline --config-file .config/ansible-lint.yml
+	ANSIBLE_HOME=$(CURDIR)/.cache/lint P2P_DISTRIBUTED_HOSTS=$(CURDIR)/docs/distributed_hosts.example.yaml $(BIN)/python tools/gate/lint_ansible.py --offline --config-file .config/ansible-lint.yml
 
 sanity: setup ## ansible-test sanity on a copy of the work tree, without ignores
 	$(BIN)/python tools/sanity/run.py
