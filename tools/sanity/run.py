@@ -22,13 +22,25 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 COPY = ROOT / ".cache" / "ansible_collections" / "ringrift" / "p2p"
 PIP_SCRIPT = '''"""Puts pip into a virtual environment from Python's own wheels, then what is asked for."""
+import hashlib
+import os
+import shutil
 import subprocess
 import sys
+import sysconfig
 
-# ensurepip switches the configuration of pip off, for the process that it runs in.
-subprocess.check_call([sys.executable, "-m", "ensurepip"])
 words = [word for word in sys.argv[1:] if word not in ("--no-setuptools", "--no-wheel")]
-sys.exit(subprocess.call([sys.executable, "-m", "pip", "install", *words]))
+packages = sysconfig.get_path("purelib")
+# Each test has its own environment. Copying the first one's packages is much faster than installing them again.
+digest = hashlib.sha256(repr((sys.version, words)).encode()).hexdigest()[:12]
+installed = os.path.expanduser(f"~/.ansible/test/cache/pip-{digest}")
+if os.path.isdir(installed):
+    shutil.copytree(installed, packages, dirs_exist_ok=True)
+else:
+    # ensurepip switches the configuration of pip off, for the process that it runs in.
+    subprocess.check_call([sys.executable, "-m", "ensurepip"])
+    subprocess.check_call([sys.executable, "-m", "pip", "install", *words])
+    os.rename(shutil.copytree(packages, f"{installed}.{os.getpid()}"), installed)
 '''
 
 ONE_PYTHON = ("--python", f"{sys.version_info.major}.{sys.version_info.minor}")
