@@ -80,12 +80,13 @@ ITERATIONS_OPTION, MODEL_OPTION, CHECK_OPTION = "--iterations", "--model", "--ch
 ITERATIONS = 20
 # The number counts from where the loop resumes. It exits with the status below if it refuses its files.
 ONE_ITERATION, REFUSED_FILES = (ITERATIONS_OPTION, "1", "--no-self-heal"), 78
-# A trial is the shortest iteration. The export needs at least three games and a budget of 64, and so few games prove
-# nothing about quality.
+# A trial is the shortest iteration. The export needs a budget of 64, and so few games prove nothing about quality.
 TRIAL_OPTIONS = (
-    "--games-per-iter", "3", "--selfplay-budget", "64", "--epochs", "1", "--eval-budget", "64",
-    "--skip-quality-check", "--skip-probes",
+    "--selfplay-budget", "64", "--epochs", "1", "--eval-budget", "64", "--skip-quality-check", "--skip-probes",
 )  # fmt: skip
+GAMES_OPTION = "--games-per-iter"
+# The trainer refuses fewer positions. This array of an iteration's data has one row for each.
+MIN_POSITIONS, POSITIONS_ARRAY = 100, "features"
 # The loop saves the state of its evaluation after each game, and sends its heartbeat with this program.
 EVALUATION_FILES, HEARTBEAT_PROGRAM = "iter_*_eval_*.json", "aws"
 # The trainer publishes its events to RingRift's other processes in this folder.

@@ -123,6 +123,21 @@ def valid_rows(lines: t.Iterable[bytes | str]) -> t.Iterator[Row]:
             yield parse_row(line)
 
 
+def without_torn_row(metrics: bytes) -> bytes:
+    """Return the metrics without a last row that is only partly written.
+
+    A full disk leaves the beginning of a row. After a power cut, any of its blocks can also have zeros.
+    """
+    start = metrics.rstrip().rfind(b"\n") + 1
+    line = metrics[start:]
+    try:
+        json.loads(line)
+    except (RecursionError, ValueError):
+        is_torn = line.startswith((b"{", b"\0")) or not line.endswith(b"\n")
+        return metrics[:start] if is_torn else metrics
+    return metrics
+
+
 def last_row(metrics: bytes) -> Row | None:
     """Return the last row that can be read."""
     return next(valid_rows(reversed(metrics.splitlines())), None)

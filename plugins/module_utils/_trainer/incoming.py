@@ -17,7 +17,7 @@ from .._node import files, users
 from .._node.files import Files
 from .._node.privileges import acting_as
 from .._ringrift import layout, metrics
-from .._training import records
+from .._training import records, trial
 from .._training.records import Entry
 
 
@@ -34,7 +34,8 @@ class SavedSet(t.TypedDict):
 def prepare(entry: Entry, saved: SavedSet) -> bool:
     """Return whether the work folder stays. Otherwise, make room for those files of the set that are not here yet."""
     incoming = Path(entry["base"], records.INCOMING)
-    with acting_as(users.ids_of(entry["user"])):
+    # The trial of an interrupted run would still read these folders.
+    with acting_as(users.ids_of(entry["user"])), trial.exclusive(entry):
         if _has_set(Path(records.work_folder(entry)), saved) or _has_newer_work(entry, saved):
             shutil.rmtree(incoming, ignore_errors=True)
             return True
@@ -65,7 +66,7 @@ def _has_newer_work(entry: Entry, saved: SavedSet) -> bool:
         return False
     if not ((work / layout.METRICS).is_file() and (work / layout.BEST_NETWORK).is_file()):
         return False
-    rows = (work / layout.METRICS).read_bytes()
+    rows = metrics.without_torn_row((work / layout.METRICS).read_bytes())
     if not size:
         return metrics.first_network(rows) == saved["files"][layout.BEST_NETWORK]
     return len(rows) > size and hashlib.sha256(rows[:size]).hexdigest() == saved["files"][layout.METRICS]

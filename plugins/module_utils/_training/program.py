@@ -6,18 +6,15 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import os
 import pwd
 import subprocess
 import time
+from pathlib import Path
 
-from . import records, runner, variables
+from . import records, runner, startup, supervision, variables
 from .records import Entry
 from .variables import Variables
-
-# With this status, systemd starts the new program. In a container, the new runner already waits for the lock.
-REPLACED = 75
 
 
 def become(name: str, keeps_root: bool = False) -> None:
@@ -39,15 +36,13 @@ def main() -> int:
     if entry is None:
         return 0
     program = os.open(path, os.O_RDONLY)
-    try:
-        fcntl.flock(program, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
+    if not supervision.try_lock(program):
         return 0
     image = variables.of_image(entry)
     become(entry["user"], keeps_root=True)
     with subprocess.Popen([runner.CORDON], executable="cat", stdin=subprocess.PIPE):
         work_until_done(entry, image, program)
-    return REPLACED if _is_replaced(program) else 0
+    return startup.REPLACED if _is_replaced(program) else 0
 
 
 def _is_replaced(program: int) -> bool:
@@ -69,15 +64,32 @@ def work_until_done(entry: Entry, image: Variables, program: int) -> None:
                 if training is None:
                     # A second descriptor would wait for the lock of the first.
                     lock = lock or stack.enter_context(open(f"{entry['base']}/{records.LOCK}", "ab"))
-                    fcntl.flock(lock, fcntl.LOCK_EX)
-                    training = runner.Runner(entry, lock.fileno(), image)
-                    training.try_again()
+                    training = _take_over(entry, lock.fileno(), image)
                 training.run(may_continue)
                 break
             except OSError as error:
                 _publish_write_error(str(error))
                 time.sleep(runner.RETRY_SECONDS)
     _publish_write_error("")
+
+
+def _take_over(entry: Entry, lock: int, image: Variables) -> runner.Runner:
+    """Return the training once no earlier runner has it, nor a loop that has outlived its runner. Raises OSError.
+
+    Such a loop may finish its iteration, unless it hangs. A trial's result is lost with its runner.
+    """
+    work = Path(records.work_folder(entry))
+    before, watch = runner.last_row(work), supervision.HangWatch(work)
+    while not supervision.try_lock(lock):
+        startup.kill_orphans(entry, records.TRIAL)
+        if watch.poll():
+            startup.kill_orphans(entry, entry["name"])
+        time.sleep(runner.POLL_SECONDS)
+    training = runner.Runner(entry, lock, image)
+    if runner.last_row(work) not in (before, None):
+        training.record_iteration()
+    training.try_again()
+    return training
 
 
 def _publish_write_error(error: str) -> None:

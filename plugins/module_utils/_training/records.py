@@ -24,6 +24,7 @@ WRITE_ERROR = "/dev/shm/ringrift-p2p-runner.error"
 CODE, INCOMING, STATE, LOCK = ".code", ".incoming", ".state.json", ".lock"
 # The scratch folders of the runner's trial, and of the trial that precedes a move.
 TRIAL, MOVE_TRIAL = ".trial", ".move-trial"
+TRIAL_LOCK = ".trial.lock"
 
 # Why an iteration has added no row. `discarded` means that the loop has given it up, and has exited normally.
 FailureKind = t.Literal["", "error", "discarded", "hang", "memory", "signal", "files"]

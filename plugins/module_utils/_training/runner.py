@@ -10,7 +10,6 @@ finished, has failed, or is to stop.
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import json
 import os
 import time
@@ -19,7 +18,7 @@ from pathlib import Path
 
 from .._release import environment_programs
 from .._ringrift import layout, metrics
-from . import records, supervision, trial, variables
+from . import records, repair, supervision, trial, variables
 from .records import Entry, FailureKind, State, Version
 from .variables import Variables
 
@@ -57,13 +56,9 @@ def active_entry() -> Entry | None:
     return entry
 
 
-def _replace(path: Path, content: bytes) -> None:
-    temporary = path.with_name(f"{path.name}.new")
-    with temporary.open("wb") as stream:
-        stream.write(content)
-        stream.flush()
-        os.fsync(stream.fileno())
-    temporary.replace(path)
+def last_row(work: Path) -> metrics.Row | None:
+    """Return the last iteration that has finished in a work folder. Raises OSError."""
+    return metrics.last_row(repair.read_metrics(work))
 
 
 @contextlib.contextmanager
@@ -90,7 +85,7 @@ class Runner:
         """Work until there is nothing left to do. Raises OSError, after which it can be called again."""
         while (entry := active_entry()) and entry["placement"] == self.state["placement"]:
             self._store_state()
-            self._repair_promotion()
+            self._repair()
             if not may_continue() or self._finished_iteration() >= entry["iterations"]:
                 return
             untried, version = records.untried_version(entry, self.state), self.state["version"]
@@ -109,29 +104,26 @@ class Runner:
             self._forget_failures()
             self.state.update({"error": "", "rejected": None, "rejection": ""})
 
+    def record_iteration(self) -> None:
+        """Trust the version in use, because it has finished an iteration."""
+        self.state.update({"trusted": self.state["version"], "failures": 0, "failure": "", "failure_kind": ""})
+
     def _store_state(self) -> None:
-        _replace(self.base / records.STATE, json.dumps(self.state).encode())
+        repair.replace(self.base / records.STATE, json.dumps(self.state).encode())
 
     def _note(self, text: str) -> None:
         supervision.note(self._log, text)
 
     # --- iterations ---
 
-    def _last_row(self) -> metrics.Row | None:
-        return next(metrics.valid_rows(reversed((_text(self.work / layout.METRICS) or "").splitlines())), None)
-
     def _finished_iteration(self) -> int:
-        row = self._last_row()
+        row = last_row(self.work)
         return row.iteration if row else 0
 
-    def _repair_promotion(self) -> None:
-        """Finish a promotion. The loop writes its row before it replaces the best network."""
-        row, best = self._last_row(), self.work / layout.BEST_NETWORK
-        with contextlib.suppress(FileNotFoundError):
-            if row and row.is_promoted and hashlib.sha256(best.read_bytes()).hexdigest() != row.network:
-                candidate = best.with_name(f"{layout.CANDIDATE_PREFIX}{row.iteration:03}.pth").read_bytes()
-                if hashlib.sha256(candidate).hexdigest() == row.network:
-                    _replace(best, candidate)
+    def _repair(self) -> None:
+        if copy := repair.cut_torn_row(self.work):
+            self._note(f"moved a torn last row of the metrics to {copy}")
+        repair.restore_best_network(self.work)
 
     def _iterate(self, version: Version) -> float:
         """Run one iteration if the GPU works, and return the pause that should follow."""
@@ -139,12 +131,12 @@ class Runner:
         if self.state["gpu_error"]:
             return RETRY_SECONDS / 2
         self._store_state()
-        before, kills, watch = self._last_row(), supervision.oom_kills(), supervision.HangWatch(self.work)
+        before, kills, watch = last_row(self.work), supervision.oom_kills(), supervision.HangWatch(self.work)
         self._note(f"starting an iteration after {self._finished_iteration()}, on the commit {version['commit'][:7]}")
         status, error = self._execute(version, loop_command(version, str(self.work)), watch.poll)
         # Only a new row shows success, because a failed iteration also exits with 0.
-        if self._last_row() not in (before, None):
-            self.state.update({"trusted": version, "failures": 0, "failure": "", "failure_kind": ""})
+        if last_row(self.work) not in (before, None):
+            self.record_iteration()
             self._note(f"finished iteration {self._finished_iteration()}")
             return 0.0
         if watch.has_hung:
@@ -183,12 +175,14 @@ class Runner:
         with_gpu = in_use if in_use and in_use["gpus"] else None
         if error and with_gpu and not self._gpu_error(with_gpu):
             # The fault is in the new version, unless the GPU has only just become ready.
-            self._record_trial(version, entry, self._gpu_error(version) or self._trial_error(version))
+            with trial.exclusive(entry):
+                self._record_trial(version, entry, self._gpu_error(version) or self._trial_error(version))
             error = ""
         elif not error:
             self.state["gpu_error"] = ""
             self._store_state()
-            self._record_trial(version, entry, self._trial_error(version))
+            with trial.exclusive(entry):
+                self._record_trial(version, entry, self._trial_error(version))
         self.state["gpu_error"] = error
         return RETRY_SECONDS / 2 if error else 0.0
 
@@ -219,18 +213,23 @@ class Runner:
             return f"the loop refuses its options or its files: {error}"
         if records.is_same(version, self.state["version"]):
             return ""
-        with trial.scratch_folder(self._scratch), trial.unchanged_code(version["code"]):
-            error = self._play_trial(version)
-            error = trial.network_problem(self._scratch, self.work / layout.BEST_NETWORK) or error
+        clock = supervision.Stopwatch()
+        for games in trial.GAMES:
+            with trial.scratch_folder(self._scratch), trial.unchanged_code(version["code"]):
+                error = self._play_trial(version, games, clock)
+                error = trial.network_problem(self._scratch, self.work / layout.BEST_NETWORK) or error
+                if not trial.may_lack_positions(self._scratch):
+                    break
+            self._note(f"the trainer has failed on the positions of {games} games")
         return f"the trial has failed: {error}" if error else ""
 
-    def _play_trial(self, version: Version) -> str:
-        clock, kills = supervision.Stopwatch(), supervision.oom_kills()
+    def _play_trial(self, version: Version, games: int, clock: supervision.Stopwatch) -> str:
+        kills, options = supervision.oom_kills(), (layout.GAMES_OPTION, str(games), *layout.TRIAL_OPTIONS)
 
         def is_over() -> bool:
             return trial.has_passed(self._scratch) or clock.seconds() >= trial.TRIAL_SECONDS or self._is_cancelled()
 
-        command = loop_command(version, str(self.work), str(self._scratch), *layout.TRIAL_OPTIONS)
+        command = loop_command(version, str(self.work), str(self._scratch), *options)
         status, error = self._execute(version, command, is_over, self._scratch)
         if trial.has_passed(self._scratch):
             return ""
@@ -285,15 +284,26 @@ class MoveTrial(Runner):
         super().__init__(entry, -1, image)
         self.state, self.work, self._scratch = state, Path(work), self.base / records.MOVE_TRIAL
         self._entry, self._own = entry, own
+        self._is_superseded: t.Callable[[], bool] | None = None
 
     def prove(self) -> State:
         """Return the state with the version that has passed, or with the error. Raises OSError."""
-        while version := records.untried_version(self._entry, self.state):
-            self._record_trial(version, self._entry, self._gpu_error(version) or self._trial_error(version))
+        with trial.exclusive(self._entry) as self._is_superseded:
+            self._repair()
+            while version := records.untried_version(self._entry, self.state):
+                error = self._gpu_error(version) or self._trial_error(version)
+                if self._is_cancelled():
+                    raise OSError("a later trial on the machine has replaced this run's")
+                self._record_trial(version, self._entry, error)
         return self.state
 
     def _is_cancelled(self) -> bool:
-        return False
+        return self._is_superseded is not None and self._is_superseded()
+
+    def _execute(
+        self, version: Version, command: list[str], is_over: t.Callable[[], bool], scratch: Path | None = None
+    ) -> tuple[int, str]:
+        return super()._execute(version, command, lambda: is_over() or self._is_cancelled(), scratch)
 
     def _own_variables(self, version: Version) -> Variables:
         return self._own

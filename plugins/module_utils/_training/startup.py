@@ -24,11 +24,15 @@ from .records import Entry
 
 UNIT = "ringrift-p2p-training.service"
 UNIT_FILE, BOOT_LINK = f"/etc/systemd/system/{UNIT}", f"/etc/systemd/system/multi-user.target.wants/{UNIT}"
-SCRIPT = f"{records.FOLDER}/launch"
+SCRIPT, SUPERVISOR = f"{records.FOLDER}/launch", f"{records.FOLDER}/supervise"
 NEEDRESTART_FOLDER = "/etc/needrestart/conf.d"
 NEEDRESTART_EXCEPTION = f"{NEEDRESTART_FOLDER}/ringrift-p2p-training.conf"
 HOOK = f"[ ! -x {SCRIPT} ] || {SCRIPT}  # added by ringrift.p2p\n"
-TIMEOUT = 60.0
+TIMEOUT, RESTART_SECONDS = 60.0, 10
+# With this exit status, systemd starts the runner's new program. In a container, that already waits for the lock.
+REPLACED = 75
+# A shell reports these statuses after the signals that systemd takes for a deliberate stop.
+_STOPPED = [128 + number for number in (signal.SIGHUP, signal.SIGINT, signal.SIGPIPE, signal.SIGTERM)]
 _UNIT = """# Managed by ringrift.p2p; changes made here are replaced.
 [Unit]
 Description=The declared training of ringrift.p2p
@@ -39,7 +43,7 @@ StartLimitIntervalSec=0
 WorkingDirectory={folder}
 ExecStart={runner}
 Restart=on-failure
-RestartSec=10
+RestartSec={restart_seconds}
 # The runner outlives a loop that has used up the memory.
 OOMPolicy=continue
 
@@ -53,29 +57,46 @@ $nrconf{override_rc}{qr(^ringrift-p2p-training)} = 0;
 _SCRIPT = """#!/bin/sh
 # Managed by ringrift.p2p; changes made here are replaced.
 exec </dev/null >/dev/null 2>&1
-cd {folder} && setsid {runner} &
+cd {folder} && setsid {supervisor} &
 # The rest is for a container without an orchestrator, whose own script would do the same.
 [ ! -e /etc/ringrift/on-start ] || exit 0
 {tailscale}
+"""
+_SUPERVISOR = """#!/bin/sh
+# Managed by ringrift.p2p; changes made here are replaced.
+# A container has no systemd to start the runner again after a crash or a kill.
+while [ -e {program} ]; do
+    setsid {runner}
+    case $? in {final_statuses}) exit ;; esac
+    sleep {restart_seconds}
+done
 """
 
 
 def processes(entry: Entry, proc_root: str = "/proc") -> list[procfs.Process]:
     """Return the runner and its loop, the oldest first."""
-    found, namespace = [], procfs.pid_namespace(proc_root)
-    for pid in procfs.pids(proc_root):
-        argv = procfs.arguments(pid, proc_root) or []
-        if argv[-2:] == ["-I", records.RUNNER] or is_own_loop(entry, argv):
-            found.append(procfs.process(pid, proc_root))
+    return _find(lambda argv: _is_runner(argv) or is_own_loop(entry, argv), proc_root)
+
+
+def _find(matches: t.Callable[[t.Sequence[str]], bool], proc_root: str = "/proc") -> list[procfs.Process]:
+    pids = (pid for pid in procfs.pids(proc_root) if matches(procfs.arguments(pid, proc_root) or []))
+    found, namespace = [procfs.process(pid, proc_root) for pid in pids], procfs.pid_namespace(proc_root)
     live = (process for process in found if process and not process.exited and process.pid_namespace == namespace)
     return sorted(live, key=lambda process: process.start_ticks)
 
 
+def _is_runner(argv: t.Sequence[str]) -> bool:
+    return list(argv[-2:]) == ["-I", records.RUNNER]
+
+
+def _is_loop_in(entry: Entry, names: t.Sequence[str], argv: t.Sequence[str]) -> bool:
+    folder = training_services.options_of(argv).get(layout.WORK_FOLDER_OPTION)
+    return folder in [f"{entry['base']}/{name}" for name in names] and training_services.role_of(argv) == "loop"
+
+
 def is_own_loop(entry: Entry, argv: t.Sequence[str]) -> bool:
     """Return whether a command line is that of the runner's iteration or trial."""
-    folder = training_services.options_of(argv).get(layout.WORK_FOLDER_OPTION)
-    is_own_folder = folder in (records.work_folder(entry), f"{entry['base']}/{records.TRIAL}")
-    return is_own_folder and training_services.role_of(argv) == "loop"
+    return _is_loop_in(entry, (entry["name"], records.TRIAL), argv)
 
 
 def is_move_trial(argv: t.Sequence[str]) -> bool:
@@ -93,9 +114,16 @@ def is_enabled(entry: Entry, node: Files) -> bool:
 
 def enable(entry: Entry) -> None:
     """Make the runner start with the machine. Raises OSError."""
-    values = {"folder": records.FOLDER, "runner": shlex.join([sys.executable, "-I", records.RUNNER])}
+    values = {
+        "folder": records.FOLDER,
+        "runner": shlex.join([sys.executable, "-I", records.RUNNER]),
+        "restart_seconds": RESTART_SECONDS,
+    }
     if entry["hooks"]:
-        files.write(SCRIPT, _SCRIPT.format(**values, tailscale=tailscale.START).encode(), 0o755)
+        statuses = "|".join(map(str, [0, REPLACED, *_STOPPED]))
+        supervisor = _SUPERVISOR.format(**values, program=records.RUNNER, final_statuses=statuses)
+        files.write(SUPERVISOR, supervisor.encode(), 0o755)
+        files.write(SCRIPT, _SCRIPT.format(**values, supervisor=SUPERVISOR, tailscale=tailscale.START).encode(), 0o755)
         for path in entry["hooks"]:
             _edit(path, with_hook)
         return
@@ -118,6 +146,7 @@ def disable(entry: Entry) -> None:
             files.remove(NEEDRESTART_EXCEPTION)
         _run("systemctl", "daemon-reload")
     files.remove(SCRIPT)
+    files.remove(SUPERVISOR)
 
 
 def with_hook(text: str) -> str:
@@ -148,12 +177,27 @@ def start(entry: Entry) -> None:
 def kill(entry: Entry) -> None:
     """End the runner and its iteration. Raises OSError."""
     for process in processes(entry):
-        # Each leads its own group. systemd would restart a runner after SIGKILL.
+        # Each leads its own group. A runner would be restarted after SIGKILL.
         number = signal.SIGKILL if is_own_loop(entry, process.argv or ()) else signal.SIGTERM
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, number)
     if not _wait(lambda: not processes(entry), TIMEOUT):
         raise OSError("its processes don't end")
+
+
+def kill_orphans(entry: Entry, *names: str) -> None:
+    """Kill the loops in these folders of the entry's base that are not a runner's children. Raises OSError."""
+
+    def orphans() -> list[procfs.Process]:
+        loops = _find(lambda argv: _is_loop_in(entry, names, argv))
+        parents = {process.pid for process in (*loops, *_find(_is_runner))}
+        return [loop for loop in loops if loop.ppid not in parents]
+
+    for loop in orphans():
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(loop.pid, signal.SIGKILL)
+    if not _wait(lambda: not orphans(), TIMEOUT):
+        raise OSError("the loop of an interrupted trial or iteration does not end")
 
 
 def _wait(condition: t.Callable[[], bool], seconds: float) -> bool:

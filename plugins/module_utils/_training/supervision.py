@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
 import re
 import signal
@@ -76,6 +77,15 @@ class Program(t.NamedTuple):
     lock: int
     # The kernel kills the program after this time, even if its runner is gone. 0 means never.
     lifetime: int
+
+
+def try_lock(descriptor: int) -> bool:
+    """Take the lock of an open file unless another process has it, and return whether that has worked."""
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True
 
 
 def note(log_file: Path, text: str) -> None:

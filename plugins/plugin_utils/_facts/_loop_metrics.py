@@ -32,16 +32,6 @@ class Needs(t.NamedTuple):
     has_earlier_rows: bool
 
 
-def without_torn_row(metrics: bytes) -> bytes:
-    """Return the metrics without a last row that is only partly written."""
-    complete = metrics[: metrics.rfind(b"\n") + 1]
-    try:
-        parse_row(metrics[len(complete) :])
-    except ValueError:
-        return complete
-    return metrics
-
-
 def needs(metrics: bytes, command: t.Sequence[str]) -> Needs:
     """Return what the loop with this command line needs. Raises ValueError if it would refuse the metrics."""
     rows: collections.deque[Row] = collections.deque(maxlen=MAX_WINDOW)

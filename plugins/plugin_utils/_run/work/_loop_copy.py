@@ -12,6 +12,7 @@ from ....module_utils._node import secrets
 from ....module_utils._node.model_copy import Source
 from ....module_utils._observation.schema import WorkFolder
 from ....module_utils._ringrift import layout
+from ....module_utils._ringrift.metrics import without_torn_row
 from ....module_utils._training import runner
 from ....module_utils._training.records import State
 from ..._base import _series
@@ -79,7 +80,7 @@ class LoopCopy:
         if source is None or source["size"] > MAX_METRICS_BYTES:
             return None
         copy = self._download(self._work["metrics_path"], source)
-        return _loop_metrics.without_torn_row(copy.read_bytes())
+        return without_torn_row(copy.read_bytes())
 
     def _fetch(self, series: Series, name: str, digest: str = "") -> tuple[str, Path] | None:
         """Return the digest and a copy of a file, or None if it is missing, not whole, or lacks the given digest."""

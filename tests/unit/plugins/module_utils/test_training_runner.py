@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The runner of a declared training, with real processes and the stand-in for the loop."""
 
+import hashlib
 import json
 import os
 import pwd
@@ -14,13 +15,17 @@ import time
 from pathlib import Path
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layout
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import job_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import command_actions, on_start_edit
+from ansible_collections.ringrift.p2p.plugins.module_utils._trainer import code as trainer_code
+from ansible_collections.ringrift.p2p.plugins.module_utils._trainer import incoming
 from ansible_collections.ringrift.p2p.plugins.module_utils._training import (
     program,
     records,
+    repair,
     runner,
     startup,
     supervision,
@@ -65,7 +70,7 @@ class Node:
 
     def declare(self, **changes):
         self.entry.update(changes)
-        runner._replace(Path(records.ENTRY), json.dumps(self.entry).encode())
+        repair.replace(Path(records.ENTRY), json.dumps(self.entry).encode())
 
     def run(self, image=None):
         with open(self.base / records.LOCK, "ab") as lock:
@@ -177,6 +182,30 @@ def test_the_trial_passes_every_stage(node, stage):
     assert not (node.work / layout.PROGRESS).exists()
 
 
+def with_positions(node, positions, *options):
+    source = LOOP.read_text().replace("MIN_POSITIONS = 45,", f"MIN_POSITIONS = {positions},")
+    return node.version("b", *options, source=source.replace("MAX_FAILURES = 0.1,", "MAX_FAILURES = 0,"))
+
+
+@pytest.mark.parametrize(("positions", "repetitions"), [(26, 0), (24, 1), (2, 2)])
+def test_the_trial_plays_until_the_trainer_has_enough_positions(node, positions, repetitions):
+    node.declare(version=with_positions(node, positions, "--games-per-iter=100"), iterations=1)
+    assert not node.run()["error"]
+    assert node.iterations() == [1]
+    assert node.log().count("Too few samples") == repetitions
+
+
+def test_a_trial_whose_games_never_suffice_fails_with_the_trainer_s_error(node):
+    node.declare(version=with_positions(node, 1))
+    assert "Too few samples: 64" in node.run()["error"]
+
+
+def test_a_trainer_that_fails_on_enough_positions_gets_no_further_games(node):
+    source = LOOP.read_text().replace("MIN_POSITIONS = 45, 100", "MIN_POSITIONS = 60, 9999")
+    node.declare(version=node.version("b", source=source))
+    assert "Too few samples: 240" in node.run()["error"]
+
+
 def test_the_trial_has_a_time_limit(node, monkeypatch):
     monkeypatch.setattr(trial, "TRIAL_SECONDS", 1.0)
     node.declare(version=node.with_fault("b", "time.sleep(600)", in_trial=True))
@@ -205,6 +234,147 @@ def test_the_trial_before_a_move_starts_no_iteration_and_falls_back(node):
     assert not (node.base / records.STATE).exists()
 
 
+def move_trial(node):
+    return runner.MoveTrial(node.entry, records.new_state(node.entry["placement"]), str(node.work), {}, {})
+
+
+def stuck_once(node):
+    """Declare a version whose first trial never ends, and return the path that exists once it is stuck."""
+    mark = node.base / "stuck"
+    statement = (
+        f"os.path.exists('{mark}') or (os.symlink(str(os.getpid()), '{mark}.pid'), os.mkdir('{mark}'), time.sleep(600))"
+    )
+    node.declare(version=node.with_fault("b", statement, in_trial=True), iterations=1)
+    return mark
+
+
+def is_stuck(node):
+    process = procfs.process(int(os.readlink(node.base / "stuck.pid")))
+    return process is not None and not process.exited
+
+
+def prepare(node):
+    incoming.prepare(node.entry, {"files": {layout.BEST_NETWORK: "0"}, "metrics_size": 0, "placement": None})
+
+
+@pytest.mark.parametrize(
+    "later", [lambda node: move_trial(node).prove()["version"], lambda node: node.run()["version"]]
+)
+def test_the_trial_of_a_move_gives_way_to_a_later_trial(node, later):
+    mark, results = stuck_once(node), []
+
+    def first():
+        with pytest.raises(OSError, match="a later trial on the machine") as error:
+            move_trial(node).prove()
+        results.append(error)
+
+    node.once(mark.exists, lambda: results.append(later(node)), first)
+    assert len(results) == 2
+    assert node.entry["version"] in results
+    assert not is_stuck(node)
+
+
+@pytest.mark.parametrize("later", [prepare, lambda node: move_trial(node).prove()])
+def test_a_trial_that_has_outlived_its_run_is_killed_before_the_folders_change(node, later):
+    mark = stuck_once(node)
+    folder = str(node.base / records.MOVE_TRIAL)
+    command = runner.loop_command(node.entry["version"], str(node.work), folder, *layout.TRIAL_OPTIONS)
+    with subprocess.Popen(command, start_new_session=True) as orphan:
+        try:
+            node.once(mark.exists, lambda: later(node), lambda: None)
+            assert not is_stuck(node)
+        finally:
+            orphan.kill()
+
+
+def test_the_trial_of_a_move_waits_for_that_of_the_runner(node):
+    gate = node.base / "gate"
+    waits = f"[time.sleep(0.02) for _ in iter(lambda: os.path.exists('{gate}'), True)]"
+    node.declare(version=node.with_fault("b", waits, in_trial=True), iterations=1)
+    move = threading.Thread(target=move_trial(node).prove, daemon=True)
+
+    def start_move():
+        move.start()
+        node.once(lambda: not (node.base / records.TRIAL_LOCK).stat().st_size, gate.touch, lambda: None)
+        move.join()
+
+    node.once((node.base / records.TRIAL / layout.PROGRESS).exists, start_move, node.run)
+    assert (
+        re.findall("runner: (starting the trial|the trial has passed)", node.log())
+        == ["starting the trial", "the trial has passed"] * 2
+    )
+
+
+# --- a torn row ---
+
+TORN_ROWS = [b'{"iteration": 3, "promo', b"\0" * 300, b'\0\0\0d": true}\n']
+
+
+def tear(node, torn):
+    """Finish two iterations, and add a torn row. Return the metrics before it."""
+    node.run()
+    whole = (node.work / layout.METRICS).read_bytes()
+    (node.work / layout.METRICS).write_bytes(whole + torn)
+    return whole
+
+
+@pytest.mark.parametrize("torn", TORN_ROWS)
+def test_a_torn_last_row_is_kept_aside_and_its_iteration_repeated(node, torn):
+    tear(node, torn)
+    node.declare(iterations=3)
+    assert not node.run()["error"]
+    assert node.iterations() == [1, 2, 3]
+    (copy,) = node.work.glob(f"{layout.METRICS}.torn-*")
+    assert copy.read_bytes() == torn
+    assert str(copy) in node.log()
+
+
+@pytest.mark.parametrize(
+    "content", [b"", b"\n", b'{"iteration": 1}', b'{"iteration": 1}\n\n', b'{"it\n{"iteration": 2}\n']
+)
+def test_metrics_without_a_torn_last_row_stay_as_they_are(node, content):
+    (node.work / layout.METRICS).write_bytes(content)
+    assert repair.cut_torn_row(node.work) is None
+    assert (node.work / layout.METRICS).read_bytes() == content
+
+
+def test_zeros_in_place_of_many_rows_do_not_restart_the_training(node):
+    (node.work / layout.METRICS).write_bytes(b"\0" * 50_000)
+    (node.work / layout.PROGRESS).write_text('{"iteration": 9, "stage": "selfplay_started"}')
+    assert node.run()["error"]
+    assert (node.work / layout.METRICS).stat().st_size == 50_000
+
+
+def test_a_torn_row_stays_until_its_copy_is_written(node, monkeypatch):
+    (node.work / layout.METRICS).write_bytes(TORN_ROWS[0])
+    monkeypatch.setattr(repair, "replace", lambda _path, content: Path("/dev/full").write_bytes(content))
+    with pytest.raises(OSError, match="No space left"):
+        repair.cut_torn_row(node.work)
+    assert (node.work / layout.METRICS).read_bytes() == TORN_ROWS[0]
+
+
+def test_the_best_network_follows_the_last_whole_row(node):
+    node.run()
+    first = json.loads((node.work / layout.METRICS).read_text().splitlines()[0])
+    best = first["training"]["evaluation_identity"]["candidate"]
+    rejected = {"iteration": 2, "promoted": False, "training": {"evaluation_identity": {"best": best}}}
+    (node.work / layout.METRICS).write_text(f"{json.dumps(first)}\n{json.dumps(rejected)}\n")
+    repair.restore_best_network(node.work)
+    assert (node.work / layout.BEST_NETWORK).read_text() == "first+1"
+
+
+def test_the_trial_of_a_move_repairs_a_work_folder_that_it_keeps(node):
+    tear(node, TORN_ROWS[0])
+    assert trainer_code.as_user(node.entry["user"], move_trial(node).prove)["version"] == node.entry["version"]
+
+
+@pytest.mark.parametrize("torn", TORN_ROWS)
+def test_a_torn_row_is_no_newer_work_than_a_saved_set(node, torn):
+    whole = tear(node, torn)
+    files = {layout.METRICS: hashlib.sha256(whole).hexdigest(), layout.BEST_NETWORK: "another"}
+    assert not incoming.prepare(node.entry, {"files": files, "metrics_size": len(whole), "placement": None})
+
+
 # --- failed iterations ---
 
 
@@ -225,6 +395,23 @@ def test_a_hanging_iteration_is_ended_and_repeated(node, monkeypatch):
     assert node.run()["failures"] == 0
     assert "the iteration has failed: the loop wrote nothing" in node.log()
     assert node.iterations() == [1]
+
+
+def test_a_hanging_loop_that_has_outlived_its_runner_is_killed(node, monkeypatch):
+    monkeypatch.setattr(supervision, "STALL_SECONDS", 0.2)
+    monkeypatch.setattr(runner.Runner, "run", lambda *_arguments: None)
+    command = runner.loop_command(node.version("b", source="import time; time.sleep(600)"), str(node.work))
+    with open(node.base / records.LOCK, "ab") as lock:
+        assert supervision.try_lock(lock.fileno())
+        orphan = subprocess.Popen(command, start_new_session=True, pass_fds=[lock.fileno()])
+    with orphan:
+        try:
+            thread = threading.Thread(target=node.run_program, daemon=True)
+            thread.start()
+            assert orphan.wait(60) == -9
+            thread.join()
+        finally:
+            orphan.kill()
 
 
 def test_neither_a_suspension_nor_a_loop_that_writes_counts_as_a_hang(tmp_path, monkeypatch):
@@ -382,7 +569,7 @@ def test_the_hook_comes_before_the_script_s_commands_and_beside_the_orchestrator
 @pytest.fixture
 def unit_entry(node: Node, monkeypatch: pytest.MonkeyPatch) -> records.Entry:
     """Return the entry for a machine with systemd, whose files are in the test's folder."""
-    for name in ("UNIT_FILE", "BOOT_LINK", "SCRIPT"):
+    for name in ("UNIT_FILE", "BOOT_LINK", "SCRIPT", "SUPERVISOR"):
         monkeypatch.setattr(startup, name, str(node.base / name))
     for name in ("NEEDRESTART_FOLDER", "NEEDRESTART_EXCEPTION"):
         monkeypatch.setattr(startup, name, getattr(startup, name).replace("/etc", str(node.base), 1))

@@ -143,6 +143,18 @@ def test_a_row_that_is_being_written_begins_no_series(loop):
     assert loop.save().folder == first.folder
 
 
+@pytest.mark.parametrize("torn", [b"\0" * 100, b'\0\0\0": true}\n', b'{"iteration": 4, \0\0\0}\n'])
+def test_a_row_that_a_power_cut_has_torn_begins_no_series(loop, torn):
+    path = loop.path / "metrics.jsonl"
+    whole = path.read_bytes()
+    path.write_bytes(whole + torn)
+    first = loop.save()
+    assert first.verified_set()["iteration"] == 3
+    path.write_bytes(whole)
+    loop.finish("d")
+    assert loop.save().folder == first.folder
+
+
 @pytest.mark.parametrize("content", [b"", b"PK\x03\x04 without its end"])
 def test_a_broken_network_is_no_copy(loop, content):
     loop.save()

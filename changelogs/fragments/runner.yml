@@ -1,0 +1,9 @@
+bugfixes:
+  - A training's trial no longer fails because its games were short. It plays four, and more while the trainer has too few positions.
+  - Only one trial runs on a machine. A move that is repeated after Ctrl-C ends the earlier trial, and no longer rejects a good commit.
+  - >-
+    In a container, a runner that was killed or has crashed starts again after 10 s, as under systemd. A loop that has survived it finishes its
+    iteration first. A training that already runs gets this, and the next fix, with its next update, change or start.
+  - >-
+    A torn last row of the metrics, after a full disk or a power cut, no longer ends a training. The runner moves it to `metrics.jsonl.torn-<digest>`,
+    and repeats that iteration.
