@@ -43,6 +43,8 @@ BUILDS = (
     Build((12, 9), "2.8.0", "2.8.0"),
     Build((13, 0), "2.9.0", None),
     Build((12, 6), "2.6.0", "2.14.0", not_on_arm=("2.7.0", "2.7.1", "2.8.0")),
+    # These releases have no build for 12.8, and that for 12.6 has no code for Blackwell.
+    Build((12, 9), "2.12.1", "2.13.0"),
     Build((12, 4), "2.4.0", "2.6.0", on_arm=False),
     Build((12, 1), "2.1.0", "2.5.1", on_arm=False),
     Build((11, 8), "2.0.0", "2.7.1", on_arm=False),

@@ -73,6 +73,9 @@ def hardware(driver, capability):
         ("2.13.0", "x86_64", "535.1", "8.9", "cu126"),
         ("2.13.0", "aarch64", "570.1", "9.0", "cu126"),
         ("2.13.0", "x86_64", "580.65", "7.0", "cu126"),
+        ("2.13.0", "x86_64", "570.1", "12.0", "cu129"),
+        ("2.13.0", "aarch64", "575.5", "10.0", "cu129"),
+        ("2.13.0", "x86_64", "580.65", "12.0", None),
         ("2.9.1", "x86_64", "570.1", "9.0", None),
         ("2.9.1", "aarch64", "570.1", "9.0", "cu128"),
         ("", "x86_64", "570.1", "8.9", "cu128"),
@@ -82,10 +85,15 @@ def test_the_build_follows_from_the_driver_and_the_architecture(release, archite
     assert pytorch.backend(release, architecture, hardware(driver, capability)) == backend
 
 
+@pytest.mark.parametrize("release", ["2.12.0", "2.14.0"])
+def test_a_release_without_a_build_for_cuda_12_9_needs_a_newer_driver_on_blackwell(release):
+    with pytest.raises(LookupError, match="needs driver 580 or later for this GPU, and the machine has driver 570"):
+        pytorch.backend(release, "x86_64", hardware("570.1", "12.0"))
+
+
 @pytest.mark.parametrize(
     ("driver", "capability", "reason"),
     [
-        ("570.1", "12.0", "needs driver 580 or later for this GPU, and the machine has driver 570"),
         ("470.1", "8.6", "needs driver 525 or later for this GPU, and the machine has driver 470"),
         ("0", "", "needs driver 525 or later for this GPU, and the machine has no driver that works"),
     ],
