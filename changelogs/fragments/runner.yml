@@ -5,5 +5,7 @@ bugfixes:
     In a container, a runner that was killed or has crashed starts again after 10 s, as under systemd. A loop that has survived it finishes its
     iteration first. A training that already runs gets this, and the next fix, with its next update, change or start.
   - >-
-    A torn last row of the metrics, after a full disk or a power cut, no longer ends a training. The runner moves it to `metrics.jsonl.torn-<digest>`,
+    A torn last row of the metrics, after a full disk or a power cut, no longer ends a training. The runner moves it to ``metrics.jsonl.torn-<digest>``,
     and repeats that iteration.
+  - A Blackwell GPU with driver 570 or 575 is no longer refused. It gets PyTorch's build for CUDA 12.9.
+  - The printed commands that inspect a disk or show the end of a log use Ansible's module ``raw``, so they work on a full or read-only disk.

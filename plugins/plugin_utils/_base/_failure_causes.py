@@ -30,6 +30,8 @@ class FailureCause(t.NamedTuple):
     node_responded: bool = True
     # Whether the connection was refused, dropped or not routed. A filter on the way has the same effect.
     may_be_blocked: bool = False
+    # Whether the node can't write files, as most of Ansible's modules have to.
+    is_disk_fault: bool = False
 
 
 def _cause(pattern: str, meaning: str, remedy: str) -> FailureCause:
@@ -96,7 +98,7 @@ KNOWN_CAUSES = (
         r"read-only file system",
         "the node's disk is mounted read-only",
         "Run `dmesg` on the node to find the reason. Replace a machine with a failed disk.",
-    ),
+    )._replace(is_disk_fault=True),
     _cause(
         r"cannot allocate memory|fork: retry|(exec|shell) request failed on channel|(^|: )killed$",
         "the node is out of memory or processes",
@@ -106,7 +108,7 @@ KNOWN_CAUSES = (
         r"no space left on device|no usable temporary directory|disk quota exceeded",
         "the node's disk is full",
         "Free space or inodes; see `df -h` and `df -i`. If both are available, check `dmesg` for a read-only disk.",
-    ),
+    )._replace(is_disk_fault=True),
     _cause(
         r"sudoers is (\w+ writable|owned by)|setuid bit|effective uid is not 0|no new privileges",
         "sudo on the node is broken or blocked",

@@ -30,6 +30,9 @@ PREVIEW = STABILIZE.previewed()
 PROTECT_BY_RESTART = SETUP.limited_to("NODE")
 UPDATE_ALL = PlaybookCommand(Request("update"))
 UPDATE = UPDATE_ALL.limited_to("NODE")
+# These programs show why a disk is full or read-only, and what that has done. Only the module `raw` writes no file on
+# the node first. It gives a program a terminal, so it does not suit those that would start a pager.
+_DISK_TOOLS = ("df", "du", "dmesg", "tail")
 
 
 class Entry(t.NamedTuple):
@@ -61,9 +64,14 @@ class Entry(t.NamedTuple):
     ends_machine: bool = False
 
 
+def module_for(program: str) -> str:
+    """Return the Ansible module that runs a program on a node."""
+    return "raw" if program in _DISK_TOOLS else "command"
+
+
 def node_command(command_line: str, effect: Effect) -> Command:
     """Return the Ansible command that runs a command line on the node."""
-    return Command(f"ansible NODE -b -m command -a '{command_line}'", effect)
+    return Command(f"ansible NODE -b -m {module_for(command_line.split()[0])} -a '{command_line}'", effect)
 
 
 SHOW_VOLUMES = node_command("df -h", "reads")

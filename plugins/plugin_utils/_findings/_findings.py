@@ -16,6 +16,7 @@ from .._base._failure_causes import FailureCause
 from .._base._request import Request, StoredRequest
 from ._advice import HINTS, OBSTACLES, Hint, ObstacleName
 from ._catalogue import CAUSES, SEVERITIES, Cause, Code, Severity, Stage, Trait, code_of
+from ._entry import SHOW_VOLUMES, module_for
 
 
 class KnownCause(t.TypedDict):
@@ -162,6 +163,7 @@ def with_cause(finding: Finding, cause: FailureCause | None) -> Finding:
     """Return the finding with the reason why a node can't be checked and its remedy, if that is known."""
     if cause is None:
         return finding
+    finding = with_command(finding, SHOW_VOLUMES if cause.is_disk_fault else None)
     return {**finding, "remedy": cause.remedy, "cause": {"meaning": cause.meaning, "remedy": cause.remedy}}
 
 
@@ -220,7 +222,7 @@ def with_node_names(text: str, nodes: t.Sequence[str]) -> str:
 
 def command_on_node(argv: t.Sequence[str], effect: Effect) -> Command:
     """Return the Ansible command that runs `argv` on the node. `argv` may contain untrusted text from nodes."""
-    return Command(f"ansible NODE -b -m command -a {_quoted(shlex.join(argv))}", effect)
+    return Command(f"ansible NODE -b -m {module_for(argv[0])} -a {_quoted(shlex.join(argv))}", effect)
 
 
 def script_on_node(script: str, effect: Effect) -> Command:

@@ -8,9 +8,10 @@ from __future__ import annotations
 import re
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _failure_causes
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _machine
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _advice, _findings
 from ansible_collections.ringrift.p2p.tests.support.clusters import (
     NOW,
     cluster,
@@ -26,6 +27,26 @@ from ansible_collections.ringrift.p2p.tests.support.clusters import (
 def test_clock_and_disk_above_their_limits_are_reported():
     bad = observation("gpu1", clock_offset=-30.0, disk={"path": "/", "used_percent": 86.0})
     assert sorted(codes(diagnose({"gpu1": bad}), "gpu1")) == ["CLOCK_SKEW", "DISK_LOW"]
+
+
+@pytest.mark.parametrize(
+    "disk", [{"used_percent": 86.0}, {"used_percent": 100.0}, {"used_inodes_percent": 100.0}, {"read_only": ["/"]}]
+)
+def test_the_command_for_a_disk_writes_no_file_on_the_node(disk):
+    findings = diagnose({"gpu1": observation("gpu1", disk={"path": "/", **disk})})["findings"]
+    (finding,) = (finding for finding in findings if finding["code"] == "DISK_LOW")
+    assert _findings.first_command([finding]).startswith("ansible gpu1 -b -m raw -a ")
+
+
+@pytest.mark.parametrize("error", ["No space left on device", "Disk quota exceeded", "Read-only file system"])
+def test_the_command_for_a_node_whose_disk_prevents_its_check_writes_no_file(error):
+    finding = _findings.with_cause(_findings.make("UNREACHABLE.silent", "gpu1", []), _failure_causes.find_cause(error))
+    assert _findings.first_command([finding]) == "ansible gpu1 -b -m raw -a 'df -h'"
+
+
+def test_the_commands_for_a_training_on_a_full_disk_write_no_file():
+    assert " -m raw " in _advice.OBSTACLES["training_cannot_write"].first
+    assert " -m raw " in _findings.command_on_node(["tail", "-n", "40", "/lane.log"], "reads")
 
 
 def test_dangerous_versions_and_settings_are_reported():
