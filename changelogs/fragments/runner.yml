@@ -9,3 +9,7 @@ bugfixes:
     and repeats that iteration.
   - A Blackwell GPU with driver 570 or 575 is no longer refused. It gets PyTorch's build for CUDA 12.9.
   - The printed commands that inspect a disk or show the end of a log use Ansible's module ``raw``, so they work on a full or read-only disk.
+  - >-
+    The leader can no longer start self-play on a GPU that a declared training uses lightly. While it trains, the node's orchestrator has RingRift's
+    role ``trainer``, whatever ``config/node_roles.yaml`` or the hosts file say. If a training already runs and the leader can send it self-play,
+    the next ``stabilize.yml`` restarts that node's orchestrator once. The training continues meanwhile.

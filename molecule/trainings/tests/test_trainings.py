@@ -118,6 +118,7 @@ def test_an_update_starts_it_as_the_user_and_behind_a_cordon():
     assert on(MACHINE, f"ps -o user= -p {runner(MACHINE)}") == "ubuntu"
     assert on(MACHINE, "pgrep -f 'train[_]runner'")
     assert on(MACHINE, "pgrep -f 'p2p[_]orchestrator.*--training-only'")
+    assert "role: trainer" in on(MACHINE, ". /etc/ringrift/p2p.conf; cat $RINGRIFT_NODE_ROLE_CONFIG </dev/null")
 
 
 def test_an_update_costs_no_iteration():
@@ -175,6 +176,16 @@ def test_it_returns_with_its_container():
     next_row(CONTAINER)
 
 
+def test_a_killed_runner_returns_in_its_container():
+    process = runner(CONTAINER)
+    on(CONTAINER, f"kill -9 {process}")
+    # The first row may be that of the loop that has survived.
+    next_row(CONTAINER)
+    last = next_row(CONTAINER)["iteration"]
+    assert runner(CONTAINER) not in ("", process)
+    assert [row["iteration"] for row in rows(CONTAINER)][:last] == list(range(1, last + 1))
+
+
 def test_a_second_run_changes_nothing_and_saves_to_the_same_series():
     process, count = runner(CONTAINER), len(rows(CONTAINER))
     run = play("stabilize.yml")
@@ -186,6 +197,9 @@ def test_a_second_run_changes_nothing_and_saves_to_the_same_series():
 def test_an_empty_setting_stops_and_saves_it():
     declare("{}")
     typed.run("ansible-playbook playbooks/stabilize.yml -e p2p_busy=restart")
-    assert not on(CONTAINER, "pgrep -f 'runner[.]pyz|train[_]runner|alphazero[_]loop'; ls /etc/ringrift-training")
+    assert not on(
+        CONTAINER,
+        "pgrep -f 'runner[.]pyz|training/supervis[e]|train[_]runner|alphazero[_]loop'; ls /etc/ringrift-training",
+    )
     assert "ringrift-training" not in on(CONTAINER, "cat /root/onstart.sh")
     assert len(SAVED.read_text().splitlines()) == len(rows(CONTAINER))

@@ -16,6 +16,8 @@ MAX_FILE_SIZE = 64 * 1024 * 1024
 COMMAND_FILE = "/etc/ringrift/command"
 SETTINGS = "/etc/ringrift/p2p.conf"
 SECRET_SETTINGS = "/etc/ringrift/secrets.conf"
+# It replaces RingRift's list of roles while a declared training has the GPU.
+TRAINING_ROLES = "/etc/ringrift/training_roles.yaml"
 # Releases that wrote the whole command kept their variables here.
 NODE_CONF = "/etc/ringrift/node.conf"
 DROP_IN = "zz-ringrift-p2p.conf"

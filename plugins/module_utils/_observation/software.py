@@ -14,6 +14,7 @@ import typing as t
 
 from .._generation import managed_files as generations
 from .._generation.current_generation import read_current_generation, read_last_change, read_staged_generation
+from .._generation.managed_files import TRAINING_ROLES
 from .._node import hosts_digest, secrets
 from .._node.files import FileState
 from .._node.records import empty_record
@@ -25,6 +26,7 @@ from .._ringrift.launch import (
     CONSENSUS_VARIABLE,
     MEMBERSHIP_VARIABLE,
     RAFT_VARIABLE,
+    ROLES_VARIABLE,
     SEED_VARIABLES,
     SWIM_VARIABLE,
     UPDATE_VARIABLE,
@@ -112,7 +114,8 @@ def orchestrator(node: ObservedNode) -> Software:
         result["empty_machine"] = empty_machine.probe(node)
     if kind == "field" and node.path and node.folder:
         result["has_access_policy"] = has_access_policy(node)
-        roles = node.files.text(f"{node.folder}/{ROLES_FILE}") if result["has_access_policy"] else None
+        reads_roles = result["has_access_policy"] and process.environment(node).get(ROLES_VARIABLE) != TRAINING_ROLES
+        roles = node.files.text(f"{node.folder}/{ROLES_FILE}") if reads_roles else None
         result["role_override"] = node_roles.matching_entry(roles or "", (node.node_id, socket.gethostname()))
         _add_revision(result, node, node.folder)
         result["modes"] = modes(node, node.folder)

@@ -32,6 +32,8 @@ CLAIM_AGE_VARIABLE = "RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS"
 # Today's RingRift starts no self-play and no training by itself unless these are on. Its training services read them
 # too, in `node.conf`.
 SELFPLAY_SWITCH, TRAINING_SWITCH = WORK_SWITCHES = ("RINGRIFT_SELFPLAY_AUTOSTART", "RINGRIFT_TRAINING_AUTOSTART")
+# It names a file that replaces the list of roles in the checkout.
+ROLES_VARIABLE = "RINGRIFT_NODE_ROLE_CONFIG"
 # It replaces the version text, which the orchestrator otherwise gets from git.
 VERSION_VARIABLE = "RINGRIFT_BUILD_VERSION"
 # Without it, today's orchestrator refuses a `--host` that is neither one of these nor a loopback or Tailscale address.
@@ -91,5 +93,5 @@ def is_switched_on(value: object) -> bool:
     return str(value).strip().lower() in ("1", "true", "yes")
 
 
-# With this option, a worker starts no self-play, neither for the leader nor to keep its GPU busy.
+# With this option, a worker starts no self-play, except when the leader requests that for an idle GPU.
 TRAINING_ONLY_OPTION = "--training-only"

@@ -11,14 +11,20 @@ import functools
 import json
 import typing as t
 
-from ...module_utils._generation import original_command
+from ...module_utils._generation import managed_files, original_command
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._locks.content import CLAIM, ORCHESTRATOR_LOCK
 from ...module_utils._node import firewall, hosts_digest
 from ...module_utils._node import secrets as _secrets
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
-from ...module_utils._ringrift.launch import GENERATION_VARIABLE, HEALER_SWITCHES, SETTINGS_VARIABLE, STATE_DIR_VARIABLE
+from ...module_utils._ringrift.launch import (
+    GENERATION_VARIABLE,
+    HEALER_SWITCHES,
+    ROLES_VARIABLE,
+    SETTINGS_VARIABLE,
+    STATE_DIR_VARIABLE,
+)
 from ...module_utils._ringrift.layout import HOSTS_FILE, STATE_FOLDER
 from ...module_utils._service import job_processes
 from ...module_utils._service.operation import ServiceControl
@@ -93,6 +99,8 @@ class DesiredNode:
         self.secret_environment = {
             name: value for name, value in settings["environment"].items() if not _secrets.may_show(name, str(value))
         }
+        if settings["is_reserved"]:
+            self.secret_environment.pop(ROLES_VARIABLE, None)
 
         self.allowed = settings["allowed"]
         # Without systemd, the machine is a provider's container, and can't have a firewall.
@@ -128,6 +136,8 @@ class DesiredNode:
     def environment(self) -> dict[str, str]:
         """Return the managed variables and the operator's, without seeds and secrets."""
         variables = _original_command.environment(self.name, self.settings, self.plan, self.observation)
+        if self.settings["is_reserved"]:
+            variables[ROLES_VARIABLE] = managed_files.TRAINING_ROLES
         return {name: value for name, value in variables.items() if name not in self.secret_environment}
 
     # --- what differs between the kinds of node ---

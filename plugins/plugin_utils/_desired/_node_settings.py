@@ -75,7 +75,7 @@ def node_settings(variables: t.Mapping[str, object], host: Host, observation: Ob
     set_default("service_manager", "systemd" if observation["init"] == "systemd" else "supervisord")
     set_default("on_start_hooks", provider_options.get(f"{provider}_on_start_hooks") or None, list(DEFAULT_HOOKS))
     settings.update(user_given=False, unmet=[], update_to=None, allowed=None, neighbours=ProviderPathUsage())
-    settings.update(login_user=host["ssh_user"], has_configured_path=bool(host["path"]))
+    settings.update(login_user=host["ssh_user"], has_configured_path=bool(host["path"]), is_reserved=False)
     if settings["service_manager"] == "systemd":
         # The unit keeps its own values for options that the operator doesn't set.
         settings["user_given"] = "user" in settings["asked"]

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The paths of the collection's files on a node."""
 
-from ...module_utils._generation import original_command
+from ...module_utils._generation import managed_files, original_command
 from ...module_utils._node import firewall, secrets
 from . import _drop_in, _original_startup
 
@@ -29,6 +29,7 @@ QUARANTINE = "/var/lib/ringrift-p2p/quarantine"
 OPTIONAL = (
     KEEPER,
     WITHOUT_SWIM,
+    managed_files.TRAINING_ROLES,
     NEEDRESTART_EXCEPTION,
     SUPERVISORCTL,
     SECRETS,

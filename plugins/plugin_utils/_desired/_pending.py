@@ -61,6 +61,11 @@ def is_applied(node: DesiredNode) -> bool:
     )
 
 
+def keeps_process(node: DesiredNode) -> bool:
+    """Return whether a node's process has been started with this desired state, so that it needs no restart."""
+    return node.files_are_current and node.observation["running"]["generation"] == node.generation["generation"]
+
+
 def missing_firewall(node: DesiredNode) -> _firewall.InactiveFirewall | None:
     """Return why the requested firewall is not active."""
     return _firewall.why_inactive(node.settings, node.observation, node.generation["generation"])

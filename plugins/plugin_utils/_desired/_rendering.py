@@ -20,7 +20,7 @@ from ...module_utils._starts import tailscale
 from ...module_utils._starts.environment_files import format_value
 from .._base._node_plan import NodePlan
 from .._facts._facts import has_file
-from . import _drop_in, _node_code, _paths, _ports
+from . import _drop_in, _node_code, _paths, _ports, _reservation
 from ._role_options import ROLES
 from ._types import AllowedSources, NodeSettings
 
@@ -165,6 +165,8 @@ def files(layout: Layout, observation: Observation) -> list[FileEntry]:
     if original_command.PREFIX_VARIABLE in layout.environment:
         content = base64.b64encode(_ports.without_swim()).decode("ascii")
         node_files.append({"path": _paths.WITHOUT_SWIM, "content_base64": content, "mode": "0644", "owner": "root"})
+    if layout.settings["is_reserved"]:
+        node_files.append(_reservation.roles_file(layout.name))
     if layout.has_keeper:
         node_files.append(keeper().copy())
     if layout.systemd:

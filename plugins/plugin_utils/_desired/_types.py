@@ -129,6 +129,8 @@ class NodeSettings(RoleOptions):
     has_configured_path: bool
     # The options that the operator sets, and that the running process doesn't have yet.
     unmet: list[str]
+    # RingRift's policy for the node keeps self-play from the GPU, which a declared training has.
+    is_reserved: bool
     # None if no update is requested.
     update_to: CodeUpdate | None
     # Who may reach the orchestrator's port, if `firewall` is on.

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compute the desired state of every node from the operator's settings and the cluster plan. Pure."""
 
+import dataclasses
 import functools
 import typing as t
 
@@ -18,6 +19,7 @@ from ..._desired import (
     _original_startup,
     _pending,
     _requested_options,
+    _reservation,
 )
 from ..._desired._types import AllowedSources, CodeUpdate, NodeSettings, ProviderPathUsage
 from ..._facts import _facts
@@ -108,6 +110,9 @@ def desired_nodes(
             node_class, kept = class_for(observation), node_plan["kept"]
             node_args = (observation, settings["hosts_content"] or hosts_content)
             node = node_class(name, settings, {**node_plan, **kept} if kept else node_plan, *node_args)
+            if name in reserved:
+                node = _with_reserved_gpu(node, observations)
+                settings = node.settings
             if kept and not _pending.is_applied(node):
                 # Its files are written for another reason, so they get the planned lists, too.
                 node = node_class(name, settings, node_plan, *node_args)
@@ -124,3 +129,14 @@ def desired_nodes(
             desired.refused[name] = refusals
     desired.errors.extend(f"{_text.join_names(names)}: {error}" for error, names in nodes_by_error.items())
     return desired
+
+
+def _with_reserved_gpu(
+    node: _desired_state.DesiredNode, observations: t.Mapping[str, Observation]
+) -> _desired_state.DesiredNode:
+    """Return the node with the policy for a training. That alone only restarts a process that may get self-play."""
+    is_exposed = _reservation.may_get_selfplay(node.observation, observations.values())
+    if not is_exposed and _pending.keeps_process(node):
+        return node
+    unmet = [*node.settings["unmet"], "reservation"] if is_exposed else node.settings["unmet"]
+    return dataclasses.replace(node, settings={**node.settings, "is_reserved": True, "unmet": unmet})

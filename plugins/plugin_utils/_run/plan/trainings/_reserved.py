@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide on which nodes the orchestrator starts no self-play, because the GPU belongs to a training. Pure."""
 
-from .....module_utils._ringrift.launch import TRAINING_ONLY_OPTION
+from .....module_utils._ringrift.launch import ROLES_VARIABLE, TRAINING_ONLY_OPTION
 from ...._base import _text
 from ...._records._run_types import RunPlan
 from ...._records._training_types import TrainingPlan
@@ -52,6 +52,9 @@ def lines(survey: Survey, reserved: set[str], run_plan: RunPlan) -> list[str]:
     texts = []
     if closing := _text.compact_names(restarted & reserved - closed):
         texts.append(f"train    {closing}: restart with {TRAINING_ONLY_OPTION}, so that no self-play shares the GPU")
+    without_policy = {name for name in closed if ROLES_VARIABLE not in survey.reached[name]["running"]["environment"]}
+    if completing := _text.compact_names(restarted & reserved & without_policy):
+        texts.append(f"train    {completing}: restart with the role trainer, so that no self-play shares the GPU")
     if opening := _text.compact_names(restarted & closed & with_training - reserved):
         texts.append(f"train    {opening}: restart, so that the GPU gets self-play again")
     return texts
