@@ -20,6 +20,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UV_VERSION
 from ansible_collections.ringrift.p2p.tests.unit import isolation
+from hypothesis import HealthCheck, is_hypothesis_test, settings
+from hypothesis.database import DirectoryBasedExampleDatabase
 
 HERE = Path(__file__).parent
 # The folders and files whose tests get a marker. pytest.ini says what each one means.
@@ -50,6 +52,9 @@ os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")
 # With the default threshold, Python repeatedly searches the thousands of collected tests for garbage.
 gc.set_threshold(50_000)
+# No property test depends on chance, or on the machine's load.
+settings.register_profile("fixed", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.load_profile("fixed")
 
 
 @pytest.fixture(autouse=True)
@@ -92,9 +97,6 @@ def pytest_collection_modifyitems(config, items):
     items.sort(key=lambda item: item.path not in slow)
     if not os.environ.get("P2P_EXPLORE"):
         return
-    from hypothesis import is_hypothesis_test, settings
-    from hypothesis.database import DirectoryBasedExampleDatabase
-
     kept = [item for item in items if is_hypothesis_test(getattr(item, "function", None))]
     config.hook.pytest_deselected(items=[item for item in items if item not in kept])
     items[:] = kept
