@@ -80,6 +80,18 @@ def node(cluster, run_module, monkeypatch):
             for job in self.jobs([]):
                 os.kill(job.pid, signal.SIGKILL)
 
+        def end_jobs_once_awaited(self):
+            """End the jobs after the gate has found them in its wait."""
+            count = gate_jobs.JobCheck.count
+
+            def count_and_end(check):
+                jobs = count(check)
+                if check.node.result["awaited_jobs"]:
+                    self.end_jobs()
+                return jobs
+
+            monkeypatch.setattr(gate_jobs.JobCheck, "count", count_and_end)
+
         def up(self, generation="one"):
             os.environ["RINGRIFT_P2P_GENERATION"] = generation
             try:
@@ -375,10 +387,8 @@ class TestJobs:
         began = time.monotonic()
         answer = node(state="restarted", busy="wait", busy_wait=0.6)
         assert answer["left"] and not answer["changed"] and time.monotonic() - began >= 0.6
-        timer = threading.Timer(0.5, node.end_jobs)
-        timer.start()
+        node.end_jobs_once_awaited()
         answer = node(state="restarted", busy="wait", busy_wait=LIMIT)
-        timer.join()
         assert answer["changed"] and not answer["left"] and answer["jobs"] == {}
 
     def test_a_job_that_begins_while_the_voters_are_watched_counts(self, node, monkeypatch):
@@ -402,7 +412,7 @@ class TestJobs:
             check_guard(*arguments, **more)
             if not asked:
                 node.start_jobs("selfplay")
-                threading.Timer(0.5, node.end_jobs).start()
+                node.end_jobs_once_awaited()
             asked.append(True)
 
         monkeypatch.setattr(Voters, "check_guard", watch)

@@ -12,13 +12,14 @@ import http.client
 import importlib.util
 import json
 import os
+import re
 import signal
 import subprocess
 import time
-from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view as _cluster_view
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import seeds as _seeds_probe
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import systemd
@@ -361,25 +362,29 @@ def reported_jobs(lab):
 
 
 def test_jobs_outlive_their_orchestrator_and_end_with_the_next_start(lab):
-    process = lab.start("a", RINGRIFT_FIELDLIKE_JOBS="training=1,selfplay=2")
-    until(lambda: reported_jobs(lab) == (1, 2))
+    process = lab.start("a", RINGRIFT_FIELDLIKE_JOBS="training=1,selfplay=2", RINGRIFT_FIELDLIKE_PHANTOMS="0")
     first = jobs_of(lab)
     try:
+        assert until(lambda: reported_jobs(lab)) == (1, 2)
         # Sessions of their own, which a signal to the group of the orchestrator does not reach.
         assert {os.getsid(pid) for pid in first} == first
         process.kill()
         process.wait()
-        time.sleep(0.2)
-        assert all(Path(f"/proc/{pid}").exists() for pid in first)
-        lab.start("a", "--force-supervisor")
-        until(lambda: not any(Path(f"/proc/{pid}").exists() for pid in first))
-        until(lambda: reported_jobs(lab) == (0, 0))
-        # One that doesn't exist.
-        until(lambda: reported_jobs(lab) == (1, 0))
+        lab.start("a", "--force-supervisor", RINGRIFT_FIELDLIKE_PHANTOMS="0")
+        # The start only finds jobs that still run.
+        assert set(map(int, re.findall(r"ended orphaned job (\d+)", lab.said("a")))) == first
+        # An exited job stays in /proc until init reaps it.
+        until(lambda: not any(map(procfs.start_ticks, first)))
+        assert until(lambda: reported_jobs(lab)) == (0, 0)
     finally:
         for pid in first:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
+
+
+def test_it_reports_jobs_that_do_not_exist(lab):
+    lab.start("a", RINGRIFT_FIELDLIKE_PHANTOMS="1")
+    assert until(lambda: reported_jobs(lab)) == (1, 1)
 
 
 def test_a_restart_in_place_keeps_process_and_jobs_and_reads_new_names_alone(lab):

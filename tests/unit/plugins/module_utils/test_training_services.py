@@ -9,7 +9,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import model_copy, training_services
@@ -23,8 +22,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift import layo
 def node(tmp_path, monkeypatch):
     monkeypatch.setattr(work_folders, "VOLUMES", ())
     (tmp_path / "scripts").mkdir()
-    (tmp_path / layout.TRAINING_LOOP).write_text("import os, time\nos.fork()\ntime.sleep(60)\n")
-    (tmp_path / layout.LOOP_SUPERVISOR).write_text("sleep 60; true\n")
+    (tmp_path / layout.TRAINING_LOOP).write_text("import os, time\nif os.fork(): print(flush=True)\ntime.sleep(600)\n")
+    (tmp_path / layout.LOOP_SUPERVISOR).write_text("sh -c 'echo; exec sleep 600'; true\n")
     observed = ObservedNode({"node_id": "a"}, Files(home=str(tmp_path / "home")))
     observed.folder = str(tmp_path)
     return observed
@@ -32,13 +31,13 @@ def node(tmp_path, monkeypatch):
 
 @contextlib.contextmanager
 def started(node, *words):
-    process = subprocess.Popen(words, cwd=node.folder, start_new_session=True)
-    try:
-        time.sleep(0.3)
-        yield process
-    finally:
-        os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
+    """Yield a process once it has printed that its child runs."""
+    with subprocess.Popen(words, cwd=node.folder, stdout=subprocess.PIPE, start_new_session=True) as process:
+        try:
+            assert process.stdout.readline()
+            yield process
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
 
 
 def of_checkout(node):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import socket
-import time
+import threading
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import api, http
@@ -81,11 +81,19 @@ def dropping_address():
 
 
 def test_the_timeout_passes_during_the_observation_and_not_again(monkeypatch, dropping_address):
+    connect, has_timed_out = _open_ports.http.try_connect, threading.Event()
+
+    def connect_once(*arguments):
+        assert not has_timed_out.is_set(), "the port was dialled again"
+        result = connect(*arguments)
+        has_timed_out.set()
+        return result
+
+    monkeypatch.setattr(_open_ports, "TIMEOUT_SECONDS", 0.2)
+    monkeypatch.setattr(_open_ports.http, "try_connect", connect_once)
     drops = _open_ports.start_attempt(dropping_address, "127.0.0.1")
-    time.sleep(_open_ports.TIMEOUT_SECONDS)
-    observed_at = time.monotonic()
+    assert has_timed_out.wait(60)
     assert drops(unguarded())
-    assert time.monotonic() - observed_at < _open_ports.TIMEOUT_SECONDS
     monkeypatch.setattr(api, "rejects", lambda *_arguments: pytest.fail("the port was probed again"))
     assert _open_ports.find(_parser.parse(HOSTS, "hosts.yaml"), {"public": unguarded()}, {"public"}) == {}
 
