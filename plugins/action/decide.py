@@ -19,10 +19,10 @@ from ..plugin_utils._monitoring import _schedule_choice
 from ..plugin_utils._records._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
-from ..plugin_utils._run.check import _heartbeat_wait, _probe_plan, _voter_hosts_files
+from ..plugin_utils._run.check import _heartbeat_wait, _probe_plan, _vanished, _voter_hosts_files
 from ..plugin_utils._run.mac import _mac_outcome
 from ..plugin_utils._run.plan import _cordon, _installation, _pulled_commit, _waves
-from ..plugin_utils._run.plan.trainings import _holders
+from ..plugin_utils._run.plan.roster import _holders
 from ..plugin_utils._run.request import _command_line, _inputs, _leases, _pause, _stated_request, _task_context
 from ..plugin_utils._run.resume import _fulfilment
 from ..plugin_utils._run.resume._task_memory import TaskMemory
@@ -98,6 +98,8 @@ class ActionModule(_task_context.RunAction):
             has_new_code or _holders.needs_all_nodes(setup["settings"], _inputs.observations(observed), setup["scope"])
         ):
             others = _installation.nodes_to_ask(_inputs.observations(observed).values(), others, setup["voters"])
+        if not state.final_plan and not final:
+            others += _vanished.to_try_before_retiring(setup, state.request, managed)
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)
         return {
             "open": bool(voters or hosts_files or others or heartbeat_wait or leader_in_doubt),
@@ -149,7 +151,7 @@ class ActionModule(_task_context.RunAction):
             with contextlib.suppress(OSError):
                 _ownership.create_controller()
                 # An interval of 0 on the command line also holds for later runs.
-                if "p2p_check_interval" in _command_line.typed_variables() and not turn["schedules"]:
+                if "p2p_check_interval" in _command_line.typed_variables() and not turn["schedule"]:
                     _schedule_choice.record()
         return turn
 

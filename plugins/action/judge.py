@@ -4,6 +4,7 @@
 """Evaluate the cluster and produce the run plan. Documented in the module of the same name."""
 
 import contextlib
+import functools
 import hashlib
 import os
 import time
@@ -17,13 +18,15 @@ from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._desired import _checkout_update
 from ..plugin_utils._diagnosis import _activity
+from ..plugin_utils._diagnosis._controller_tailscale import ControllerTailscale
 from ..plugin_utils._facts import _rare_heartbeats
 from ..plugin_utils._hosts_file import _spelling
+from ..plugin_utils._monitoring import _schedule
 from ..plugin_utils._records._run_types import RunPlan
 from ..plugin_utils._report import _estimate, _plan_text, _preconditions, _report_files, _screen, _unfinished_runs
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
 from ..plugin_utils._run.check import _local_tailscale, _open_ports, _probe_plan, _voter_hosts_files
-from ..plugin_utils._run.mac import _agent_setup, _local_logs, _mac_check, _mac_plan, _new_leader
+from ..plugin_utils._run.mac import _agent_setup, _clone, _local_logs, _mac_check, _mac_plan, _new_leader
 from ..plugin_utils._run.plan import (
     _evaluation,
     _recovery,
@@ -39,7 +42,7 @@ from ..plugin_utils._run.plan import (
 from ..plugin_utils._run.plan._survey import EvaluationInputs, survey
 from ..plugin_utils._run.request import _command_line, _inputs, _saved_trainings, _task_context
 from ..plugin_utils._run.resume import _long_wait
-from ..plugin_utils._run.work import _finalize, _model_copies, _soak
+from ..plugin_utils._run.work import _cluster_question, _finalize, _model_copies, _soak
 
 OPTIONS = {"observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK}}
 
@@ -74,15 +77,24 @@ class ActionModule(_task_context.RunAction):
             return self._evaluate_check(state, task_vars)
         except Exception as exc:  # the report shows it, and the run changes nothing
             members, voters = self._members_and_voters(state, task_vars)
-            run_plan = _run_plan.failed_run_plan(members, voters, _merged_checks(state, is_first=True))
+            has_cluster = self._has_cluster(state, task_vars)
+            run_plan = _run_plan.failed_run_plan(members, voters, _merged_checks(state, is_first=True), has_cluster)
             if isinstance(exc, (_inputs.RunError, AnsibleActionFail)):
                 run_plan["is_invalid"] = True
             if isinstance(exc, _inputs.RunError) and exc.advice:
                 # The same command would be refused again.
-                run_plan["required_step"] = required_step(exc.advice)
+                run_plan["required_step"] = required_step(exc.advice, exc.command)
             if state.only_restarts_macs:
                 run_plan["selected"] = []
             return {**run_plan, **_stages(state, run_plan, []), "failed": True, "msg": str(exc)}
+
+    def _has_cluster(self, state: RunState, task_vars: Variables) -> bool:
+        """Return whether the report of a failed evaluation is about a cluster."""
+        with contextlib.suppress(OSError, _inputs.RunError):
+            source = _task_context.hosts_file_path(self, task_vars)
+            cluster = _inputs.read_cluster(_regular_file.read(source), source, state.setup["settings"])
+            return _cluster_question.answer(state, cluster) is not False
+        return True
 
     def _members_and_voters(self, state: RunState, task_vars: Variables) -> tuple[list[str], list[str]]:
         """Return the nodes for the report of a failed evaluation. It includes those that `p2p_gone` did not remove."""
@@ -98,7 +110,9 @@ class ActionModule(_task_context.RunAction):
     def _evaluate_check(self, state: RunState, task_vars: Variables) -> ActionResult:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
         check = _Check(self, state, task_vars, arguments["observed"] == FIRST_CHECK)
-        if check.is_first and state.rolls_back:
+        if not check.has_cluster:
+            run_plan, lines = check.without_cluster()
+        elif check.is_first and state.rolls_back:
             run_plan, lines = check.rollback()
         elif check.is_first and state.recovers:
             run_plan, lines = check.recovery()
@@ -106,6 +120,8 @@ class ActionModule(_task_context.RunAction):
             run_plan, lines = check.repair()
         else:
             run_plan, lines = check.result(), []
+        if "activity" in run_plan["before"]:
+            run_plan["before"]["activity"]["has_cluster"] = check.cluster_answer
         lines += run_plan["trainings"]["lines"] if check.is_first and "trainings" in run_plan else []
         output = {
             "plan_lines": lines,
@@ -128,6 +144,34 @@ class _Check:
         self.source = _task_context.hosts_file_path(action, task_vars)
         self.text = _regular_file.read(self.source)
         self.digest = hashlib.sha256(self.text).hexdigest()
+        self.cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, self.setup["settings"])
+        first_activity = None if is_first else state.plan["before"].get("activity")
+        self.cluster_answer = (
+            first_activity["has_cluster"] if first_activity else _cluster_question.answer(state, self.cluster)
+        )
+        self.has_cluster = self.cluster_answer is not False
+
+    def without_cluster(self) -> tuple[RunPlan, list[str]]:
+        """Return the run plan for machines that only train, whatever the task."""
+        state, settings = self.state, self.setup["settings"]
+        controller = _new_leader.read_controller(self.cluster, {}, is_setup=False, may_run_code=False)
+        inputs = self._common_inputs()._replace(has_cluster=False, final=not self.is_first, controller=controller)
+        inputs = inputs._replace(tailscale=self._own_tailscale(inputs))
+        if not self.is_first and "trainings" in state.plan:
+            inputs = inputs._replace(training_commits=state.plan["trainings"]["commits"])
+        if state.request.traits.changes_trainings:
+            clone = _new_leader.folder_of(self.cluster) if controller.code else None
+            inputs = inputs._replace(resolve_revision=functools.cache(functools.partial(_clone.resolve, clone)))
+        if self.is_first and state.rolls_back:
+            directory = _report_files.directory_of(settings)
+            self._refuse_during_other_run(directory)
+            inputs = inputs._replace(training_runs=_report_files.training_runs(directory, self.setup["run"]["id"]))
+        settings_reader = _task_context.NodeSettingsReader(self.action, self.task_vars)
+        run_plan = _evaluation.evaluate(self.text, self.source, settings, self.setup["scope"], inputs, settings_reader)
+        if not self.is_first:
+            return run_plan, []
+        run_plan, lines = self._following_saved_plan(run_plan)
+        return run_plan, [*lines, *(f"retire   {name}, in the hosts file" for name in run_plan["edits"])]
 
     def repair(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a repair."""
@@ -245,6 +289,7 @@ class _Check:
         action, task_vars, state, setup = self.action, self.task_vars, self.state, self.setup
         outside = [name for name in setup["expected"] if name not in state.nodes and name in task_vars["hostvars"]]
         saved_plan = _task_context.plan_to_follow(setup["settings"]) if self.is_first else None
+        directory = _report_files.directory_of(setup["settings"])
         return EvaluationInputs(
             self.observed,
             state.request.for_members,
@@ -267,11 +312,12 @@ class _Check:
             planned=[name for wave in saved_plan["waves"] for name in wave["nodes"]] if saved_plan else (),
             outside_files=_voter_hosts_files.reported_files([*state.outside_voters(), *state.outside_hosts_files()]),
             # A rollback's own result has to show a worker that it leaves without work.
-            update_age=_unfinished_runs.age_of_running(
-                _report_files.directory_of(setup["settings"]), () if state.rolls_back else ("update", "rollback")
-            ),
+            update_age=_unfinished_runs.age_of_running(directory, () if state.rolls_back else ("update", "rollback")),
             local_logs=_local_logs.read(os.path.expanduser("~")),
-            trainings=_saved_trainings.read(setup["settings"]),
+            trainings=_saved_trainings.read(setup["settings"], is_by_hand=not _schedule.is_scheduled_check(os.environ)),
+            has_edited_loop=bool(setup["settings"]["p2p_trainings"])
+            and _clone.has_edited_loop(_new_leader.folder_of(self.cluster)),
+            has_other_run=state.only_diagnoses and bool(_unfinished_runs.describe_running(directory, os.getppid())),
             run_id=setup["run"]["id"],
             now=time.time(),
         )
@@ -280,13 +326,10 @@ class _Check:
         """Return the run plan. `text` replaces the run's own hosts file."""
         action, task_vars, state, setup = self.action, self.task_vars, self.state, self.setup
         limit = ",".join(state.request.nodes)
-        settings = setup["settings"]
-        cluster = _inputs.read_cluster(_spelling.correct_file(self.text)[0], self.source, settings)
+        settings, cluster = setup["settings"], self.cluster
         dropping = {name for name, result in self.observed.items() if result.get("drops_connections")}
         inputs = inputs._replace(open_ports=_open_ports.find(cluster, _inputs.observations(self.observed), dropping))
-        if any(result.get("unreachable") for result in self.observed.values()):
-            own_entries = [host for name, host in cluster["hosts"].items() if name in inputs.local_logs]
-            inputs = inputs._replace(tailscale=_local_tailscale.read(own_entries))
+        inputs = inputs._replace(tailscale=self._own_tailscale(inputs))
         may_run_code = not (state.only_diagnoses or inputs.check_mode or inputs.final or state.first_pass)
         observations, is_setup = _inputs.observations(self.observed), state.request.traits.sets_up
         inputs = inputs._replace(controller=_new_leader.read_controller(cluster, observations, is_setup, may_run_code))
@@ -316,6 +359,14 @@ class _Check:
         stopped_mac = _mac_plan.awaited_by_voters(run_plan) if self.is_first and not inputs.stopped_mac else None
         return self._evaluate(inputs._replace(stopped_mac=stopped_mac), text) if stopped_mac else run_plan
 
+    def _own_tailscale(self, inputs: EvaluationInputs) -> ControllerTailscale:
+        """Return the state of the controller's Tailscale, if it may explain a failure of SSH."""
+        if not any(result.get("unreachable") for result in self.observed.values()):
+            return ControllerTailscale()
+        return _local_tailscale.read(
+            [host for name, host in self.cluster["hosts"].items() if name in inputs.local_logs]
+        )
+
     def _moves_leader(self, inputs: EvaluationInputs) -> bool:
         """Return whether a run on the Mac alone has to give nodes their part in `p2p_leader`."""
         if inputs.controller_mac is None:
@@ -336,13 +387,19 @@ class _Check:
             current["commits"].pop(name, None)
         return _preconditions.differences(saved_plan["premises"], current)
 
-    def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
-        """Return the run plan and its description. If it exceeds the saved plan, the run plan has no work."""
+    def _following_saved_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
+        """Return the run plan, and a line about the saved plan. If it exceeds that, the run plan has no work."""
         saved_plan = _task_context.plan_to_follow(self.setup["settings"])
         if saved_plan and (differences := self._beyond_saved_plan(run_plan)):
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
-        lines = [f"follows  the plan {saved_plan['id']}"] if saved_plan and not run_plan.get("refusals") else []
-        if not any(map(run_plan.get, ("act", "refused", "model_fetch", "installations", "founding", "builds"))):
+        is_followed = saved_plan and not run_plan.get("refusals")
+        return run_plan, [f"follows  the plan {saved_plan['id']}"] if saved_plan and is_followed else []
+
+    def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
+        """Return the run plan within the saved plan, and its description."""
+        run_plan, lines = self._following_saved_plan(run_plan)
+        has_work = any(map(run_plan.get, ("act", "refused", "model_fetch", "installations", "founding", "builds")))
+        if "moved" in run_plan or not has_work:
             return run_plan, lines
         # The Macs have lines of their own.
         plan = _task_context.build_saved_plan(self.setup, {**run_plan, "macs": {}}, self.observed)

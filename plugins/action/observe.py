@@ -31,13 +31,8 @@ _direct_call.preload(ENTRY_POINT)
 OPTIONS = {name: {"type": "bool", "default": False} for name in ("first", "quick")}
 # If the system's Python is missing or too old, the image of a GPU provider may have one of these.
 OTHER_PYTHONS = ("/opt/conda/bin/python", "/usr/local/bin/python3", "/venv/main/bin/python")
-QUICK = {
-    "probes": ["view", "processes", "disk", "gpus", "pause"],
-    "patience": 0,
-    "files": [],
-    "candidates": [],
-    "leaders": {},
-}
+QUICK_PROBES = ["view", "processes", "disk", "gpus", "pause"]
+QUICK = {"probes": QUICK_PROBES, "patience": 0, "files": [], "candidates": [], "leaders": {}}
 
 
 class ActionModule(node_info.ActionModule):
@@ -181,6 +176,10 @@ class ActionModule(node_info.ActionModule):
             "lock_paths": _task_context.lock_patterns(rendered("orchestrator_stale_lock_paths")),
             "revision": (rendered("orchestrator_revision") or "main") if updates else None,
         }
+        quick: dict[str, object] = dict(QUICK) if arguments["quick"] else {}
+        if quick and not setup["voters"]:
+            # Only a unit or a generation may show that there is a cluster.
+            quick["probes"] = [*QUICK_PROBES, "files", "service"]
         return {
             **{option: value for option, value in node_options.items() if value},
             "node_id": name,
@@ -198,5 +197,5 @@ class ActionModule(node_info.ActionModule):
             "read_queue": name in setup["askers"][:1],
             "loops": [loop for loop in setup["activity"]["loops"].get(name, ()) if loop["path"]],
             "token_file": _paths.TOKEN,
-            **(QUICK if arguments["quick"] else {}),
+            **quick,
         }

@@ -30,7 +30,7 @@ options:
       - V(create_token) creates the token of a new cluster, and V(start_leader) starts its leader if that is this Mac.
       - V(set_up_controller) creates the settings file, or removes the scheduled check when uninstalling.
       - V(schedule) tries and installs the scheduled check, and V(unschedule) removes it.
-      - V(schedule_saving) installs it for a run that starts a training.
+      - V(schedule_saving) installs, renews or removes it as a run has planned.
       - V(report) sends the alerts, and writes the report and the audit log.
       - V(report_copies) corrects the report of a scheduled check for the sets that it has saved since.
       - V(bundle) packs the files of a run into one archive, with secrets and addresses masked.

@@ -31,7 +31,7 @@ PROVIDERS = ("hetzner", "vultr", "nebius", "lambda")
 SETTINGS = {**_role_options.default_settings(), "p2p_reports_directory": "reports"}
 # The files of a training, of which nothing is known.
 STARTING_POINT = {
-    **dict.fromkeys(("problem", "first_network", "node", "folder", "training", "commit"), ""),
+    **dict.fromkeys(("problem", "first_network", "node", "folder", "training", "commit", "supplement"), ""),
     "iteration": 0,
     "finished_at": 0.0,
     "options": None,

@@ -1,8 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validate the setting `p2p_trainings`. Pure."""
+"""Validate the setting `p2p_trainings`."""
 
+import os
 import re
 import typing as t
 
@@ -74,6 +75,10 @@ def _entry_problems(entry: t.Mapping[t.Any, t.Any]) -> t.Iterator[str]:
     sources = [entry[key] for key in ("network", "series") if entry.get(key)]
     if len(sources) != 1 or not isinstance(sources[0], str):
         yield "expected either network, with the path of the first network, or series, with that of a saved series"
+    elif not sources[0].strip().isprintable():
+        yield f"the path {sources[0]!r} has a control character"
+    elif os.path.expanduser(sources[0].strip()).startswith("~"):
+        yield f"the path {sources[0]!r} begins with an unknown user's home folder. Your own is ~/"
     if not re.fullmatch(r"[1-9][0-9]{0,5}", str(entry.get("iterations")).strip()):
         yield f"iterations is {entry.get('iterations')!r}; expected a whole number above 0"
     revision = entry.get("revision")

@@ -32,6 +32,10 @@ class FailureCause(t.NamedTuple):
     may_be_blocked: bool = False
     # Whether the node can't write files, as most of Ansible's modules have to.
     is_disk_fault: bool = False
+    # Whether it is what a machine that no longer exists would cause. A refused login comes from one that does.
+    may_be_loss: bool = False
+    # Whether it is what a controller without a network would cause.
+    may_be_offline: bool = False
 
 
 def _cause(pattern: str, meaning: str, remedy: str) -> FailureCause:
@@ -47,6 +51,11 @@ def _ssh_cause(
 _UNKNOWN_KEY = (
     "the node's host key is not known yet, and SSH is configured to reject new keys",
     "Verify the key, then run `ssh-keyscan -p <port> <host> >> ~/.ssh/known_hosts`.",
+)
+_NO_PATH = (
+    "there is no network path to the node",
+    "Check this machine's network and VPN, and `ssh_host` in the hosts file. On macOS, a private address also needs "
+    "the Local Network permission in System Settings.",
 )
 # OpenSSH's own warnings link to its website.
 _URL = r"https?://(?!(www\.)?openssh\.(com|org))[^\s'\"]+"
@@ -80,11 +89,12 @@ KNOWN_CAUSES = (
         "its jump host can't connect to it",
         "Check the node's `ssh_host` and `ssh_port` as its `ssh_proxy` sees them, and that the jump host forwards "
         "connections (AllowTcpForwarding).",
-    ),
+    )._replace(may_be_loss=True),
     _ssh_cause(
         r"host key for \S+ has changed|host identification has changed",
         "a different machine responds at the node's address",
-        "If you replaced the machine, remove its old host key with `ssh-keygen -R <host>`, then run again.",
+        "Check at your provider that the address is still your machine's, because it may now be another tenant's. If "
+        "it is yours, remove its old host key with `ssh-keygen -R <host>`, then run again.",
     ),
     _ssh_cause(r"no \S+ host key is known", *_UNKNOWN_KEY),
     _ssh_cause(r"host key verification failed", *_UNKNOWN_KEY),
@@ -190,14 +200,14 @@ KNOWN_CAUSES = (
         "DNS is not working on this machine",
         "Check its network and its name server.",
         node_responded=False,
-    ),
+    )._replace(may_be_offline=True),
     # macOS prints this both for an unknown name and when it has no network.
     _ssh_cause(
         r"nodename nor servname provided",
         "the node's host name cannot be resolved",
         "Check this machine's network and VPN, then `ssh_host` in the hosts file.",
         node_responded=False,
-    ),
+    )._replace(may_be_offline=True),
     _ssh_cause(
         r"could not resolve hostname",
         "the node's host name cannot be resolved",
@@ -208,22 +218,23 @@ KNOWN_CAUSES = (
         r"connection refused",
         "no SSH server listens on the node's port",
         "Check `ssh_host` and `ssh_port` in the hosts file, and that the machine has started.",
-    )._replace(may_be_blocked=True),
+    )._replace(may_be_blocked=True, may_be_loss=True),
     _ssh_cause(
-        r"network is (unreachable|down)|no route to host|host is down|can(no|')t assign requested address|"
-        r"port \d+: undefined error: 0",
-        "there is no network path to the node",
-        "Check this machine's network and VPN, and `ssh_host` in the hosts file. On macOS, a private address also "
-        "needs the Local Network permission in System Settings.",
+        r"network is (unreachable|down)|can(no|')t assign requested address|port \d+: undefined error: 0",
+        *_NO_PATH,
         node_responded=False,
-    )._replace(may_be_blocked=True),
+    )._replace(may_be_blocked=True, may_be_offline=True),
+    # The last router before a machine that is gone reports this.
+    _ssh_cause(r"no route to host|host is down", *_NO_PATH, node_responded=False)._replace(
+        may_be_blocked=True, may_be_loss=True
+    ),
     _ssh_cause(
         r"read from master failed|server \S+ not responding",
         "the node has stopped responding",
         "Check the provider's console. The node may be frozen, rebooting or disconnected.",
         transient=True,
         node_responded=False,
-    )._replace(may_be_blocked=True),
+    )._replace(may_be_blocked=True, may_be_loss=True),
     _ssh_cause(
         r"client_loop: send disconnect|packet_write_wait|connection to \S+ closed by remote host|"
         r"port \d+: broken pipe",
@@ -243,7 +254,7 @@ KNOWN_CAUSES = (
         "the node accepts connections, but its SSH server does not respond",
         "Check in the provider's console whether it is overloaded, and that `ssh_port` is correct.",
         transient=True,
-    ),
+    )._replace(may_be_loss=True),
     _ssh_cause(
         r"(not found|no such file or directory)[\s\S]*connection closed by unknown",
         "SSH cannot start its proxy command on this machine",
@@ -260,14 +271,14 @@ KNOWN_CAUSES = (
         "Fix the reason in the evidence, if there is one. Otherwise, run again in a minute, because the node may be "
         "starting or have too many logins, and check its `ssh_port`.",
         transient=True,
-    )._replace(may_be_blocked=True),
+    )._replace(may_be_blocked=True, may_be_loss=True),
     _ssh_cause(
         r"port \d+: (connection|operation) timed out",
         "SSH times out",
         "Check that the machine is running, that its address in the hosts file is correct, and that this machine's "
         "network and VPN are up. If it is switched off on purpose, set `status: offline`.",
         node_responded=False,
-    )._replace(may_be_blocked=True),
+    )._replace(may_be_blocked=True, may_be_loss=True),
 )
 # ssh prints this if the connection fails at a jump host.
 _JUMP_HOST_ERROR = re.compile(
@@ -300,9 +311,9 @@ def find_cause(text: str, from_ssh: bool = True) -> FailureCause | None:
 def _for_jump_host(cause: FailureCause) -> FailureCause:
     """Return the same cause for the node's jump host, if it can apply to one."""
     if not cause.from_ssh or "the node" not in cause.meaning:
-        return cause
+        return cause._replace(may_be_loss=False)
     meaning = cause.meaning.replace("the node", "the node's jump host", 1)
-    return cause._replace(meaning=meaning, remedy=f"This applies to its `ssh_proxy`. {cause.remedy}")
+    return cause._replace(meaning=meaning, remedy=f"This applies to its `ssh_proxy`. {cause.remedy}", may_be_loss=False)
 
 
 def cause_of_launch_error(error: str) -> FailureCause | None:

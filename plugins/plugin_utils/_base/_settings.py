@@ -55,6 +55,9 @@ class _FromRequest(t.TypedDict, total=False):
     p2p_tags: list[str] | None
     # For how many seconds a task waits for jobs after its run.
     long_wait: float
+    # The names of the invalid entries of `p2p_trainings`, and its validation errors. Such a training stays as it is.
+    invalid_trainings: list[str]
+    training_errors: list[str]
 
 
 class Settings(ReportSettings, _FromRequest):

@@ -128,6 +128,8 @@ class Loop(t.TypedDict):
     is_saved: t.Annotated[bool, "it can continue from the controller's copy, or has nothing to save"]
     copied_at: float | None
     unsaved_since: t.Annotated[float | None, "since when no copy has succeeded although one is due"]
+    new_version: t.Annotated[str | None, "the digest of a declared training's version that has yet to prove itself"]
+    proven_at: t.Annotated[float | None, "when a check has seen that such a version has finished an iteration"]
 
 
 class Activity(t.TypedDict):
@@ -155,6 +157,8 @@ class Activity(t.TypedDict):
     proven_commits: t.Annotated[list[str], "those that voters have run for a whole soak, oldest first"]
     checkouts: t.Annotated[dict[str, str], "the address at which each node last had an orchestrator"]
     check_times: t.Annotated[list[float], "when the checks of the last hour began, because these may cause stalls"]
+    addresses: t.Annotated[dict[str, str], "the address at which a check has last seen each machine's loops"]
+    has_cluster: t.Annotated[bool | None, "the last answer to whether there is a cluster; null: there is none yet"]
 
 
 def empty() -> Activity:
@@ -182,6 +186,8 @@ def empty() -> Activity:
         "proven_commits": [],
         "checkouts": {},
         "check_times": [],
+        "addresses": {},
+        "has_cluster": None,
     }
 
 

@@ -20,7 +20,7 @@ from ._view import ClusterView
 from .cluster import _voters
 from .leader import _stalls
 from .node import _failed_probes, _gpus, _protection, _skipped_nodes, _tailscale, _unreachable, _vitals
-from .work import _jobs, _loops, _tracking, _workers
+from .work import _free_machines, _jobs, _loops, _tracking, _unchecked_machines, _workers
 
 
 def diagnose(
@@ -61,7 +61,8 @@ def diagnose(
         findings, view.state, required, without_seeds, all_voters, view.statuses, quorum_status
     )
     if not context.has_cluster:
-        unresolved = {f"{name} can't be checked": [(name, "UNREACHABLE")] for name in nodes if name in view.unobserved}
+        missed = (name for name in sorted(view.unobserved) if not _unchecked_machines.is_unused(name, view))
+        unresolved = {f"{name} can't be checked": [(name, "UNREACHABLE")] for name in missed}
     problems = [*context.refused, *unresolved]
     cluster_work = _workers.work_of(view)
     summaries = {name: _node(name, codes[name], view) for name in view.members}
@@ -77,6 +78,9 @@ def diagnose(
         "nodes": summaries,
         "activity": view.activity,
         "has_cluster": context.has_cluster,
+        "trainings": list(context.trainings.records),
+        "needs_check": context.trainings.need_check,
+        "free_machines": [name for name in view.members if not _free_machines.why_needed(view, name)],
         "has_queue": cluster_work.queue is not None,
     }
 
@@ -101,7 +105,9 @@ def _for_output(findings: t.Sequence[Finding], view: ClusterView) -> list[Findin
     offline = _unreachable.controller_offline(view)
     if offline:
         # Findings that only follow from the missing responses would be misleading.
+        offline["evidence"][1:1] = _unchecked_machines.offline_evidence(view)
         return _findings.sort_findings([offline, *(finding.copy() for finding in view.cluster["findings"])])
+    findings = [_loops.during_run(_unchecked_machines.with_its_use(finding, view), view) for finding in findings]
     shown = _skipped_nodes.with_one_finding_each(findings, view)
     warned = (_loops.with_warning(_tailscale.with_warnings(finding, view), view) for finding in shown)
     return _findings.sort_findings(warned)
@@ -120,7 +126,7 @@ def _node(name: str, codes: list[Code], view: ClusterView) -> NodeDiagnosis:
         if state["answers"]:
             node["responds"] = True
         return node
-    node["vitals"] = _vitals.of(observation)
+    node["vitals"] = _vitals.of(observation, view.context.trainings.on(name))
     node["failed_probes"] = _status.failed_probes(observation)
     for key in ("under_keeper", "keeps_jobs"):
         if observation["service"][key]:

@@ -27,7 +27,7 @@ from .node import (
 )
 from .work import (
     _abandoned,
-    _idle_trainers,
+    _free_machines,
     _jobs,
     _leaders_list,
     _logs,
@@ -39,6 +39,7 @@ from .work import (
     _streams,
     _switches,
     _trainings,
+    _unchecked_machines,
     _versions,
 )
 
@@ -116,7 +117,8 @@ RULES: tuple[Rule, ...] = (
     _models.find,
     _loops.find,
     _loops.check_declarations,
-    _idle_trainers.find,
+    _unchecked_machines.find,
+    _free_machines.find,
     _jobs.check_progress,
     _queue.check_queue,
     _logs.check_killed_trainings,
@@ -126,12 +128,12 @@ RULES: tuple[Rule, ...] = (
 # These rules apply if the machines only train.
 RULES_WITHOUT_CLUSTER: tuple[Rule, ...] = (
     _unreachable.find,
-    _gone_machines.find,
     _failed_probes.find,
     _skipped_nodes.left_by_run,
     _machine.check_disk,
     _gpus.find,
     _loops.find,
     _loops.check_declarations,
-    _idle_trainers.find,
+    _unchecked_machines.find,
+    _free_machines.find,
 )

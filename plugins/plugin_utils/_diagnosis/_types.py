@@ -13,6 +13,7 @@ from .._desired import _types as _desired
 from .._facts._facts import Views
 from .._facts._progress import LoopProgress
 from .._facts._status import HealthStatus
+from .._facts._training_record import TrainingRecord, Trainings
 from .._findings._catalogue import Code
 from .._findings._findings import Finding
 from ._activity import Activity
@@ -55,9 +56,15 @@ class DiagnosisContext(t.NamedTuple):
     maintenance: t.Mapping[str, str] = {}
     # The finding of each node without an orchestrator.
     not_installed: t.Mapping[str, Finding] = {}
-    # The nodes that only run a declared training, and how the trainings differ from their entries.
+    # The machines that get no orchestrator, because they are only for declared trainings.
     only_trains: t.Collection[str] = ()
-    trainings: t.Sequence[Finding] = ()
+    # The records of the declared trainings, and what their plan has found.
+    trainings: Trainings = Trainings()
+    training_findings: t.Sequence[Finding] = ()
+    # The operator's clone has uncommitted changes to RingRift's training loop.
+    has_edited_loop: bool = False
+    # Another run of this controller is at work, and may be about to start a training.
+    has_other_run: bool = False
     # Without a cluster, every machine only trains.
     has_cluster: bool = True
     # No cluster can exist until the new machines have been installed.
@@ -161,6 +168,11 @@ class _OptionalConclusions(t.TypedDict, total=False):
     activity: Activity
     # False if the machines only train.
     has_cluster: bool
+    trainings: list[TrainingRecord]
+    # The machines that the operator can give up.
+    free_machines: list[str]
+    # A training depends on the scheduled check.
+    needs_check: bool
     # The leader's work queue could be read.
     has_queue: bool
     # False if an error prevented the diagnosis. Otherwise the key is missing.

@@ -7,21 +7,17 @@ import typing as t
 
 from ...module_utils._observation.schema import TrainingService
 
-Phase = t.Literal["due", "proving", "running", "waiting", "stopping", "stopped", "finished", "failed", "lost"]
+Phase = t.Literal[
+    "due", "proving", "running", "waiting", "stopping", "stopped", "finished", "failed", "lost", "unknown",
+]  # fmt: skip
 # A runner only exists in these phases.
 ACTIVE: tuple[Phase, ...] = ("proving", "running", "waiting", "stopping")
 
 
-def of(service: TrainingService | None, *, is_lost: bool = False, is_saved_to_end: bool = False) -> Phase:
-    """Return the phase of a training. `service` is what its machine reports, if a checked machine has it.
-
-    Otherwise, the controller's records decide: `is_lost` means that its machine does not respond, and `is_saved_to_end`
-    that its series has its last iteration.
-    """
-    if service is None or service["declared"] is None or service["work"] is None:
-        if is_saved_to_end:
-            return "finished"
-        return "lost" if is_lost else "due"
+def of(service: TrainingService) -> Phase:
+    """Return the phase that a machine reports. A training's record also considers its entry and its saved series."""
+    if service["declared"] is None or service["work"] is None:
+        return "due"
     entry, state = service["declared"]["entry"], service["declared"]["state"]
     is_to_stop = entry["is_stopping"] or service["declared"]["is_stopped_by_hand"]
     if service["pid"] is None:

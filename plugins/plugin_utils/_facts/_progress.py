@@ -11,6 +11,7 @@ from ...module_utils._observation.schema import Observation, TrainingService, Wo
 from ...module_utils._ringrift import layout, metrics
 from . import _phases, _services
 from ._phases import Phase
+from ._training_record import TrainingRecord
 
 # An iteration takes from minutes to a day, so fewer than these say nothing about the end.
 MIN_ITERATIONS = 3
@@ -49,11 +50,11 @@ class LoopProgress(Results):
     ends_at: t.Annotated[float | None, "a rough estimate in epoch seconds, from the mean of its iterations"]
 
 
-def shown_loops(observation: Observation) -> list[LoopProgress]:
-    """Return the figures of a node's loops, without the work folders of those that have ended long ago."""
+def shown_loops(observation: Observation, record: TrainingRecord | None = None) -> list[LoopProgress]:
+    """Return the figures of a node's loops, without those that have ended long ago. `record` is its training's."""
     now = observation["time"]
     loops = ((service, service["work"]) for service in observation["services"])
-    return [of(service, work, now) for service, work in loops if work and is_current(service, work, now)]
+    return [of(service, work, now, record) for service, work in loops if work and is_current(service, work, now)]
 
 
 def is_current(service: TrainingService, work: WorkFolder, now: float) -> bool:
@@ -63,9 +64,11 @@ def is_current(service: TrainingService, work: WorkFolder, now: float) -> bool:
     return bool(service["pid"]) or is_wanted or has_new_row
 
 
-def of(service: TrainingService, work: WorkFolder, now: float) -> LoopProgress:
+def of(service: TrainingService, work: WorkFolder, now: float, record: TrainingRecord | None = None) -> LoopProgress:
     """Return the figures of a loop."""
     declared, phase, target = service["declared"], _phase(service), _target(service, work)
+    if declared and record:
+        phase, target = record["phase"], record["target"]
     is_working = bool(service["pid"]) and phase in ("running", "stopping") and work["iteration"] is not None
     return {
         **results(work["finished"], work["summary"]),

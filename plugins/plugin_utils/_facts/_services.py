@@ -5,8 +5,9 @@
 
 from ...module_utils._node import training_services
 from ...module_utils._node.training_services import ServiceRole
-from ...module_utils._observation.schema import Observation, TrainingService, WorkFolder
+from ...module_utils._observation.schema import DeclaredTraining, Observation, TrainingService, WorkFolder
 from ...module_utils._ringrift import layout
+from ...module_utils._training import records
 from . import _phases, _version_text
 
 NAMES: dict[ServiceRole, str] = {"loop": "training loop", "worker": "self-play worker", "evaluator": "evaluator"}
@@ -29,6 +30,17 @@ def loops(observation: Observation) -> list[TrainingService]:
 def declared(observation: Observation) -> TrainingService | None:
     """Return the training that a run has started on the node."""
     return next((service for service in observation["services"] if service["declared"]), None)
+
+
+def is_rejected(training: DeclaredTraining) -> bool:
+    """Return whether the version of a training's entry has failed, so that the runner does not use it."""
+    return training["state"]["rejected"] == training["entry"]["version"]
+
+
+def has_new_version(training: DeclaredTraining) -> bool:
+    """Return whether a training's entry has replaced a version, and has yet to finish an iteration."""
+    former = training["state"]["trusted"] or training["state"]["version"]
+    return former is not None and not (records.is_same(former, training["entry"]["version"]) or is_rejected(training))
 
 
 def failure(service: TrainingService) -> str:

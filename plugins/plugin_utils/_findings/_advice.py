@@ -14,9 +14,12 @@ from ._entry import (
     SHOW_LOG,
     SHOW_VOLUMES,
     STABILIZE,
+    STABILIZE_NODE,
+    UNINSTALL,
     Severity,
     node_command,
 )
+from ._training_loop import AT_PROVIDER, CAUSES, GIVE_UP, RETIRE
 
 ObstacleName = t.Literal[
     "can_wait", "restart_is_futile", "change_failed", "cause_unknown", "no_torch_build", "unmanaged_stalls",
@@ -29,12 +32,13 @@ ObstacleName = t.Literal[
     "training_due", "training_differs", "training_blocked", "training_failed", "training_rejected", "training_replaced",
     "training_of_other", "training_undeclared", "training_stopped_by_hand", "gpu_is_free",
     "training_hangs", "training_hung", "training_lacks_memory", "training_killed", "training_cannot_write",
-    "machine_is_free", "training_unprotected",
+    "machine_is_free", "training_unprotected", "machine_is_needed", "machine_is_named", "training_is_over",
+    "lost_training_moves", "unknown_training_moves", "training_is_removed", "training_has_no_machine",
 ]  # fmt: skip
 Hint = t.Literal[
     "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
     "worker_as_leader", "standby_unknown", "mac_restart", "mac_returns", "mac_follows", "mac_sleeps", "mac_ahead",
-    "model_is_overwritten",
+    "model_is_overwritten", "other_machine", "retire_if_gone", "export_fails", "loop_is_edited",
 ]  # fmt: skip
 
 
@@ -50,7 +54,7 @@ class Obstacle(t.NamedTuple):
     severity: Severity | None = None
 
 
-_AFTER_THREE_FAILURES = "After three failed iterations in a row, `stabilize` with `-l NODE` starts it again."
+_AFTER_THREE_FAILURES = f"After three failed iterations in a row, `{STABILIZE_NODE}` starts it again."
 _RESTART_BY_HAND = "restart <voters> manually, one at a time (see docs/nodes.md)."
 NEW_MACHINE = (
     f"give its entry in the hosts file the address of a new one, then run `{STABILIZE}`: no other voter restarts."
@@ -118,14 +122,32 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "training_due": Obstacle("`stabilize` continues from here.", STABILIZE, fails_run=False),
     "training_differs": Obstacle("`stabilize` does that between two iterations.", STABILIZE, fails_run=False),
     "training_blocked": Obstacle("Resolve that, then run `stabilize`.", STABILIZE, fails_run=False, waits=True),
+    "training_has_no_machine": Obstacle(
+        "To continue <name>, name another machine as `node` in its entry, and then run `stabilize`.",
+        STABILIZE,
+        fails_run=False,
+        waits=True,
+    ),
     "training_unprotected": Obstacle(
         "Set the node up. That run also starts the training.", PROTECT_BY_RESTART, fails_run=False
     ),
     "training_failed": Obstacle(
-        "Correct its entry or RingRift's code, and the next run starts it again. To try it as it is, run `stabilize` "
-        "with `-l NODE`.",
+        "Correct its entry and run `stabilize`, or RingRift's code and run `update`. To try it as it is, run "
+        f"`{STABILIZE_NODE}`.",
         fails_run=False,
     ),
+    "lost_training_moves": Obstacle(
+        f"{AT_PROVIDER} If it is gone for good, this continues <name> on <node> from its saved set.",
+        fails_run=False,
+        waits=True,
+    ),
+    "unknown_training_moves": Obstacle(
+        f"<remedy> The training may still run. Only if the machine is no longer yours, run `{RETIRE}`, which "
+        "continues <name> on <node> from its saved set.",
+        fails_run=False,
+        waits=True,
+    ),
+    "training_is_removed": Obstacle("`uninstall` finishes its removal.", UNINSTALL, fails_run=False),
     "training_hangs": Obstacle(
         "No action is needed yet. The runner ends the iteration, and starts it again.", fails_run=False, waits=True
     ),
@@ -147,11 +169,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         SHOW_VOLUMES,
         fails_run=False,
     ),
-    "training_rejected": Obstacle(
-        "Correct its entry or RingRift's code, or pin its commit with `revision`. To try the same again, run "
-        "`stabilize` with `-l NODE`.",
-        fails_run=False,
-    ),
+    "training_rejected": Obstacle(CAUSES["TRAINING_LOOP.rejected"].remedy, fails_run=False),
     "training_replaced": Obstacle(
         "`stabilize` stops it. Its work does not reach the series.", STABILIZE, fails_run=False, severity="high"
     ),
@@ -168,7 +186,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         severity="low",
     ),
     "training_stopped_by_hand": Obstacle(
-        "Remove its entry, or start it again with `stabilize` and `-l NODE`.", DIAGNOSE, fails_run=False
+        f"Remove its entry, or start it again with `{STABILIZE_NODE}`.", DIAGNOSE, fails_run=False
     ),
     "gpu_is_free": Obstacle(
         "Its GPU is free, and the next `stabilize` gives it self-play again. To train on, raise `iterations` first.",
@@ -176,9 +194,18 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
         fails_run=False,
     ),
     "machine_is_free": Obstacle(
-        "You can give the machine up. To train further instead, raise `iterations` and run `stabilize`.",
+        f"{GIVE_UP} To train further instead, raise `iterations` and run `stabilize`.", DIAGNOSE, fails_run=False
+    ),
+    "training_is_over": Obstacle(
+        "Its machine is not free, because <reason>. To train further, raise `iterations` and run `stabilize`.",
         DIAGNOSE,
         fails_run=False,
+    ),
+    "machine_is_needed": Obstacle(
+        "Declare a training for it. It is not free, because <reason>.", DIAGNOSE, fails_run=False
+    ),
+    "machine_is_named": Obstacle(
+        "The entry <name> names it. `stabilize` starts that there.", STABILIZE, fails_run=False
     ),
     "cause_unknown": Obstacle(
         "Check again first. The software of a voter could not be inspected, so the cause may be missing.",
@@ -259,6 +286,10 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
 # A hint is appended to a remedy.
 HINTS: dict[Hint, str] = {
     "model_is_overwritten": "The node's next training of that board overwrites the original.",
+    "export_fails": "The export needs two corrections to RingRift's loop (see docs/trainings.md#what-you-must-bring).",
+    "loop_is_edited": "Your clone has uncommitted changes to the loop, and a machine only gets pushed commits.",
+    "other_machine": "If it is gone, name another machine as `node` in the entry <name>, and run `stabilize`.",
+    "retire_if_gone": f"If it is gone for good, run `{RETIRE}`.",
     "only_if_gone": "Only if they are permanently gone:",
     "new_machine": f"If a machine is permanently gone, {NEW_MACHINE}",
     "without_new_machine": "Without a new machine:",

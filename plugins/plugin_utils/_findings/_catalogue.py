@@ -21,7 +21,7 @@ from . import (
     _training_loop,
     _work,
 )
-from ._codes import CATALOGUE, OUTAGE_SYMPTOMS, PROBLEM_PROBES, Code, Problem, RepairKind, Trait
+from ._codes import CATALOGUE, OF_MACHINES, OUTAGE_SYMPTOMS, PROBLEM_PROBES, Code, Problem, RepairKind, Trait
 from ._entry import (
     DIAGNOSE,
     FETCH_HOSTS_FILE,
@@ -48,7 +48,7 @@ from ._entry import (
 )
 
 __all__ = [
-    "CATALOGUE", "DIAGNOSE", "FETCH_HOSTS_FILE", "OUTAGE_SYMPTOMS", "PING", "PREVIEW", "PROBLEM_PROBES",
+    "CATALOGUE", "DIAGNOSE", "FETCH_HOSTS_FILE", "OF_MACHINES", "OUTAGE_SYMPTOMS", "PING", "PREVIEW", "PROBLEM_PROBES",
     "PROTECT", "PROTECT_BY_RESTART", "RECOVER", "RESTART_NODE", "ROLLBACK", "SETUP", "SEVERE", "SEVERITIES",
     "SHOW_LOG", "STABILIZE", "STABILIZE_NODE", "UNINSTALL", "UPDATE", "UPDATE_ALL", "Code", "Entry", "Problem",
     "RepairKind", "Severity", "Stage", "Trait", "node_command",

@@ -6,15 +6,24 @@
 import typing as t
 
 from ...module_utils._ringrift.launch import SELFPLAY_SWITCH, TRAINING_SWITCH
-from ._entry import DIAGNOSE, STABILIZE, Entry, node_command
+from ._entry import DIAGNOSE, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
     "TRAINING_LOOP.stopped", "TRAINING_LOOP.restarting", "TRAINING_LOOP.stalled", "TRAINING_LOOP.ended",
     "TRAINING_LOOP.finished", "TRAINING_LOOP.switched_off", "MODEL_UNSAVED.due", "MODEL_UNSAVED.failing",
     "MODEL_UNSAVED.lost", "TRAINING_LOOP.differs", "TRAINING_LOOP.crashed", "TRAINING_LOOP.waiting",
     "TRAINING_LOOP.lost", "TRAINING_LOOP.idle", "TRAINING_LOOP.plateau", "TRAINING_LOOP.refused", "ONLY_TRAINS",
+    "TRAINING_LOOP.unknown", "TRAINING_LOOP.rejected", "TRAINING_LOOP.invalid", "TRAINING_UPDATED", "MACHINE_SILENT",
+    "SCHEDULE_BROKEN",
 ]  # fmt: skip
 
+RETIRE = STABILIZE.with_variables(p2p_gone=["NODE"])
+# A run refuses to retire a machine that it still reaches, so this command can't be the next step by itself.
+GIVE_UP = f"You can give the machine up: destroy it at its provider, and then run `{RETIRE}`."
+AT_PROVIDER = (
+    "Look at the machine at your provider first. A restarted pod has a new port: put that into the hosts file, and run "
+    "`stabilize`."
+)
 _STATUS = node_command("systemctl status ringrift-training", "reads")
 
 CAUSES: dict[Cause, Entry] = {
@@ -55,16 +64,54 @@ CAUSES: dict[Cause, Entry] = {
     "TRAINING_LOOP.lost": Entry(
         "high",
         "The machine of a training does not respond",
-        "Look at it at your provider. If it is gone for good, add another machine to the hosts file, and name that as "
-        "`node` in the entry <name>. This then continues the training from its saved set.",
+        f"{AT_PROVIDER} If it is gone for good, add another machine to the hosts file, and name that as `node` in the "
+        "entry <name>. This then continues the training from its saved set.",
+        first=RETIRE,
         waits=True,
+    ),
+    "TRAINING_LOOP.unknown": Entry(
+        "high",
+        "The machine of a training can't be checked, so nothing more is saved",
+        "<remedy> The training may still run. If the machine is no longer yours, name another as `node` in the entry "
+        "<name>, and run `stabilize`.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "TRAINING_LOOP.invalid": Entry(
+        "high",
+        "An entry of p2p_trainings is invalid",
+        "Correct it. Until then, checks still save its training, but no run starts, changes or stops any.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "TRAINING_LOOP.rejected": Entry(
+        "medium",
+        "A training's new version has failed",
+        "It continues with the version that has worked. To keep that, undo the update or the edit. Otherwise, correct "
+        "its entry and run `stabilize`, or RingRift's code and run `update`. To try the same again, run "
+        f"`{STABILIZE_NODE}`.",
+        first=_STATUS,
+    ),
+    "TRAINING_UPDATED": Entry(
+        "info", "A training has finished an iteration with its new version", "No action is needed.", first=DIAGNOSE
+    ),
+    "MACHINE_SILENT": Entry(
+        "medium",
+        "A machine without a training can't be reached, and may still bill",
+        "Make sure that it is destroyed at its provider, and then retire it.",
+        first=RETIRE,
+    ),
+    "SCHEDULE_BROKEN": Entry(
+        "high",
+        "The scheduled check can't run, so nothing saves the trainings or alerts you",
+        "`stabilize` renews it, with its interval and its options.",
+        first=STABILIZE,
     ),
     "TRAINING_LOOP.idle": Entry(
         "high",
         "A machine that only trains has no training",
-        "Give the machine up and remove it from the hosts file, or declare another training for it.",
+        f"{GIVE_UP} To use it instead, declare a training for it.",
         first=DIAGNOSE,
-        ends_machine=True,
     ),
     "TRAINING_LOOP.plateau": Entry(
         "high",
@@ -107,8 +154,7 @@ CAUSES: dict[Cause, Entry] = {
     "ONLY_TRAINS": Entry(
         "info",
         "The machine is only for declared trainings",
-        "No action is needed. It has no orchestrator, because that would get no work without a cluster, or without "
-        "Tailscale's interface.",
+        "No action is needed. It has no orchestrator, because that would get no work.",
         first=DIAGNOSE,
     ),
     # Every iteration of a healthy loop leads to this, so it only counts as a repair once the copy is overdue.

@@ -143,7 +143,8 @@ def warnings(cluster: Cluster) -> list[str]:
 def _empty_cluster(cluster: Cluster) -> list[str]:
     """Return a warning if all hosts are excluded, as in RingRift's example file before it is edited."""
     hosts = cluster["hosts"]
-    if not hosts or any(host["belongs"] for host in hosts.values()):
+    is_retired = all(_values.is_retired(host["status"]) for host in hosts.values())
+    if is_retired or any(host["belongs"] for host in hosts.values()):
         return []
     name, host = next(iter(hosts.items()))
     return [

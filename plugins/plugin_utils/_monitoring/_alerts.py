@@ -74,7 +74,7 @@ def check_result(
         if _resolution.is_retired(key) and not any(_history.without_cause(other) == key for other in _severe(own[-1])):
             dropped.append(key)
         elif _resolution.is_resolved(key, report, (witnesses or {}).get(key)):
-            (dropped if _is_event(key) else absent).append(key)
+            (dropped if _is_event(key) or _resolution.needs_missing_cluster(key, report) else absent).append(key)
         elif key in without_alert or _resolution.is_unmonitored(key, report):
             dropped.append(key)
     return CheckResult(report, "", recorded, own, absent, dropped)
@@ -108,14 +108,16 @@ def decide(
     since = {**_first_sightings(result, told), **_beginnings(new, checks, told), **state["since"]}
     # A check that has failed only once leaves the daily message to the next one, which knows more.
     can_summarize = result.report is not None or _resolution.CHECK_FAILED in (*told, *new)
-    is_daily = can_summarize and not 0 <= now - state["summarized"] < DAILY_MESSAGE_SECONDS
+    # If nothing can be stored, each check would repeat the daily message and the news.
+    is_daily = can_summarize and not (storage_error or 0 <= now - state["summarized"] < DAILY_MESSAGE_SECONDS)
 
     message = Message(result.report, result.failure, result.absent, checks, since, terminal, state["summarized"])
     notes = [] if state["at"] else [GREETING]
     if storage_error:
         notes.append(f"This message may repeat, because the controller cannot store its alerts: {storage_error}")
     text, announced = message.news(new, resolved, missed, notes)
-    text = "\n\n".join(filter(None, [*message.good_news(state["at"] or 0.0), text]))
+    events = [] if storage_error else message.events(state["at"] or 0.0)
+    text = "\n\n".join(filter(None, [*events, text]))
     # A missed problem that was not seen to be gone is now an open alert.
     opened = [*announced, *(key for key in missed if key not in result.absent)]
     remaining = [key for key in told if key not in resolved]

@@ -14,6 +14,7 @@ from ...module_utils._node import files
 from .._records._types import Report
 from .._report import _reports_directory, _snapshot
 from . import _alerts, _startup_alert, _webhook
+from .chat import _markup
 from .chat._terminal import Terminal
 
 STATE_FILE = "told.json"
@@ -44,6 +45,7 @@ def notify(
             check = result
         else:
             check = _alerts.check_result(result, _alerts.known_problems(state), state["witnesses"])
+        _startup_alert.prepare(directory)
         storage_error = _store(directory, state)
         if is_trial:
             state.update({"at": 0.0, "summarized": 0.0})
@@ -61,6 +63,15 @@ def notify(
     if storage_error:
         return NotificationOutcome(f"{outcome.text}; cannot store the alerts in {directory}: {storage_error}", True)
     return outcome
+
+
+def report_storage_error(directory: str, webhook_url: str, reason: str, terminal: Terminal) -> str:
+    """Alert that a check can't store its report, at most once a day. Return what has happened to the message."""
+    text = (
+        f"🔴 The check on {terminal.host} can't store its report in {directory}: {reason}. Make room there, or make "
+        "that folder writable. Until then, trainings may not be saved, and messages may be missing or repeat."
+    )
+    return _startup_alert.send(directory, webhook_url, _markup.prose(text, _markup.MAX_LENGTH))
 
 
 def _store(directory: str, state: _alerts.AlertState) -> str:

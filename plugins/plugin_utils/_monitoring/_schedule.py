@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the launchd agent or the cron line that runs the scheduled check."""
 
+import itertools
 import os
 import plistlib
 import re
@@ -10,6 +11,7 @@ import shlex
 import typing as t
 
 from .._base import _ansible_warnings, _booleans
+from ._webhook import SCHEDULED_VARIABLE
 from .chat._terminal import LOCATING_VARIABLES
 
 LABEL = "ringrift.p2p.check"
@@ -22,10 +24,14 @@ COPY_VARIABLE, COPY_SHARE = "P2P_COPY_SECONDS", 0.45
 PRIVATE_FOLDERS = ("Desktop", "Documents", "Downloads")
 # A scheduler starts with an empty environment.
 KEPT_VARIABLES = (*LOCATING_VARIABLES, "SSL_CERT_DIR", "SSL_CERT_FILE")
+_FILE_VARIABLES = ("ANSIBLE_CONFIG", "ANSIBLE_INVENTORY", "ANSIBLE_VAULT_PASSWORD_FILE", "P2P_DISTRIBUTED_HOSTS")
 # Earlier releases wrote the cron line with Ansible's module, which puts this line above it.
 CRON_MARKER = "#Ansible: ringrift.p2p check"
 _RUNS_CHECK = re.compile(r"\s*[^#\s].*(ringrift\.p2p\.diagnose|playbooks/diagnose\.yml)")
-Alerting = t.Literal["file", "settings", "nobody"]
+Alerting = t.Literal["file", "settings", "off", "nobody"]
+# A run that starts a training, or the playbook `schedule`.
+Origin = t.Literal["run", "operator"]
+PLAYBOOK = "ringrift.p2p.diagnose"
 
 
 class Controller(t.NamedTuple):
@@ -36,23 +42,49 @@ class Controller(t.NamedTuple):
     home: str
     folder: str
     ansible_playbook: str
-    # The run's -i and -e @FILE options, as shell words.
+    # The run's -i and -e @FILE options, and any switch for the chat, as shell words.
     options: str
     environment: t.Mapping[str, str]
 
 
-def interval_minutes(controller: Controller, interval: float) -> int:
-    """Return the minutes between checks, or 0 for none. Raises ValueError if the check can't be scheduled."""
+def interval_minutes(interval: float) -> int:
+    """Return the minutes between checks, or 0 for none. Raises ValueError if no scheduler has such an interval."""
     if interval and interval / 60 not in MINUTES:
         allowed = ", ".join(map(str, MINUTES))
         raise ValueError(f"p2p_check_interval is {interval:g} s; expected 0, or one of {allowed} minutes, such as 15m")
-    private = [f"{controller.home}/{name}/" for name in PRIVATE_FOLDERS] if controller.is_mac and interval else []
-    for path in (controller.folder, controller.ansible_playbook):
-        if f"{path}/".startswith(tuple(private)):
-            raise ValueError(
-                f"macOS does not let a scheduled check read {path}. Move it, for example to your home folder."
-            )
     return round(interval / 60)
+
+
+def named_paths(controller: Controller) -> list[str]:
+    """Return the files and folders that the command of the check names."""
+    words = shlex.split(controller.options)
+    # An inventory with a comma is a list of hosts.
+    paths = [word for option, word in itertools.pairwise(words) if option == "-i" and "," not in word]
+    paths += [word[1:] for word in words if word.startswith("@")]
+    paths += [path for name in _FILE_VARIABLES for path in controller.environment.get(name, "").split(",") if path]
+    expanded = (re.sub(r"^~(?=/)", lambda _: controller.home, path) for path in paths)
+    return [
+        controller.folder,
+        controller.ansible_playbook,
+        *(os.path.join(controller.folder, path) for path in expanded),
+    ]
+
+
+def require_readable(controller: Controller, other_paths: t.Iterable[str]) -> None:
+    """Raise ValueError if macOS hides a path from a scheduled job. A trial from the terminal would not show that."""
+    private = tuple(os.path.realpath(f"{controller.home}/{name}") + "/" for name in PRIVATE_FOLDERS)
+    paths = [*named_paths(controller), *other_paths] if controller.is_mac else []
+    # A link may lie in such a folder, or lead into one.
+    places = (place for path in paths for place in (_with_real_folder(path), os.path.realpath(path)))
+    if hidden := list(dict.fromkeys(place for place in places if f"{place}/".startswith(private))):
+        raise ValueError(
+            f"macOS does not let a scheduled check read {', '.join(hidden)}. Move it, for example to your home folder."
+        )
+
+
+def _with_real_folder(path: str) -> str:
+    folder, name = os.path.split(os.path.abspath(path))
+    return os.path.join(os.path.realpath(folder), name)
 
 
 def copy_seconds(environment: t.Mapping[str, str]) -> int:
@@ -61,8 +93,13 @@ def copy_seconds(environment: t.Mapping[str, str]) -> int:
     return int(text) if text.isdecimal() else 0
 
 
-def command(controller: Controller, notify_option: bool, minutes: int = 30) -> str:
-    """Return the shell command of the check. With `notify_option`, it gets `-e p2p_notify=true`."""
+def is_scheduled_check(environment: t.Mapping[str, str]) -> bool:
+    """Return whether a scheduler, or the trial of a schedule, has started the run with this environment."""
+    return COPY_VARIABLE in environment
+
+
+def command(controller: Controller, minutes: int = 30, origin: Origin = "operator") -> str:
+    """Return the shell command of the check."""
     environment = controller.environment
     variables = {name: environment[name] for name in KEPT_VARIABLES if environment.get(name)}
     # SSH may need a proxy command from there. Cron limits the length of a line.
@@ -71,14 +108,13 @@ def command(controller: Controller, notify_option: bool, minutes: int = 30) -> s
     # Ansible refuses to run without a UTF-8 locale.
     variables["LC_ALL"] = "en_US.UTF-8" if controller.is_mac else "C.UTF-8"
     variables[COPY_VARIABLE] = str(round(60 * minutes * COPY_SHARE))
+    variables[SCHEDULED_VARIABLE] = origin
     variables.update(_ansible_warnings.variables({}))
     words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items())]
     if controller.is_mac:
         # An idle Mac would go to sleep in the middle of a copy.
         words += ["caffeinate", "-i"]
-    words += [controller.ansible_playbook, "ringrift.p2p.diagnose", *shlex.split(controller.options)]
-    if notify_option:
-        words += ["-e", "p2p_notify=true"]
+    words += [controller.ansible_playbook, PLAYBOOK, *shlex.split(controller.options)]
     return (
         f"cd {shlex.quote(controller.folder)} && {shlex.join(words)} >>{shlex.quote(f'{controller.home}/{LOG}')} 2>&1"
     )
@@ -148,7 +184,14 @@ def alerting(variables: t.Mapping[str, object], typed: t.Mapping[str, object], h
         raise ValueError(f"A URL must not be part of a scheduled command. Set {' and '.join(with_url)} in group_vars.")
     if has_file if variables.get("p2p_notify") is None else _switch_of(variables["p2p_notify"]):
         return "file"
-    return "nobody" if all(_switch_of(variables.get(name)) is False for name in names) else "settings"
+    if any(_switch_of(variables.get(name)) is not False for name in names):
+        return "settings"
+    return "nobody" if variables.get("p2p_notify") is None else "off"
+
+
+def chat_option(typed: t.Mapping[str, object]) -> list[str]:
+    """Return the option that keeps a `p2p_notify` which was typed after -e. The check reads all others when it runs."""
+    return ["-e", f"p2p_notify={str(_switch_of(typed['p2p_notify'])).lower()}"] if "p2p_notify" in typed else []
 
 
 def _switch_of(value: object) -> bool | None:

@@ -1,12 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Alert once a day that checks can't start. This needs none of the code that keeps the other alerts."""
+"""Alert once a day that checks can't start or store their reports. This needs none of the other alerts' code."""
 
 from __future__ import annotations
 
 import contextlib
 import mmap
+import os
 import pathlib
 import time
 
@@ -30,6 +31,14 @@ def is_handled() -> bool:
     return bool(_HANDLED[0])
 
 
+def prepare(directory: str) -> None:
+    """Create the stamp while there is room for it. A full disk then still lets its date be changed."""
+    stamp = pathlib.Path(directory, STAMP)
+    with contextlib.suppress(OSError):
+        stamp.touch(exist_ok=False)
+        os.utime(stamp, (0, 0))
+
+
 def send(directory: str, webhook_url: str, text: str) -> str:
     """Send the message unless one was delivered within a day, and return what has happened.
 
@@ -46,4 +55,5 @@ def send(directory: str, webhook_url: str, text: str) -> str:
     _reports_directory.prepare(directory)
     with contextlib.suppress(OSError):
         stamp.touch()
+        os.utime(stamp, (time.time(),) * 2)
     return "sent"

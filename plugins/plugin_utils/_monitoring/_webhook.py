@@ -26,6 +26,8 @@ from .._base import _booleans, _name_matching, _text
 from . import _webhook_post
 
 MAX_FILE_SIZE = 65536
+# A scheduled check has this variable. Its value says who has scheduled it.
+SCHEDULED_VARIABLE = "P2P_SCHEDULED_BY"
 # Seconds for each step of the request, and for the whole process.
 TIMEOUT, DEADLINE = 10.0, 60.0
 # Seconds before each repetition of a ping. A message is not repeated, because it may have arrived.
@@ -47,7 +49,12 @@ _URL = re.compile(r"https?://[!-~]+\Z", re.IGNORECASE)
 
 
 def resolve_url(setting: object) -> str | None:
-    """Return the URL that `p2p_notify` refers to, or None if notifications are off. Raises ValueError."""
+    """Return the URL that `p2p_notify` refers to, or None if notifications are off. Raises ValueError.
+
+    Without that setting, a scheduled check uses the webhook file as soon as it exists.
+    """
+    if setting is None and SCHEDULED_VARIABLE in os.environ and has_file():
+        return url_from_file()
     text = "" if setting is None else _strip_decoration(str(setting))
     if _booleans.means_none(text) or _booleans.parse_boolean(text) is False:
         return None
@@ -73,6 +80,11 @@ def _default_url() -> str:
         if os.environ.get(name):
             return _single_url(os.environ[name], name)
     return url_from_file()
+
+
+def has_file() -> bool:
+    """Return whether the operator has connected his chat through RingRift's webhook file."""
+    return os.path.lexists(os.path.expanduser(WEBHOOK_URL_FILE))
 
 
 def url_from_file() -> str:

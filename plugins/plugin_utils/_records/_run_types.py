@@ -498,11 +498,14 @@ class OptionalPart(t.TypedDict, total=False):
     closing_seconds: float
 
 
-class RequiredPart(VotersPart, WorkPart, LeaderPart):
+class DescriptionPart(t.TypedDict):
     # The digest of the hosts file.
     digest: str
     cluster: ClusterSummary
     plan: PlanSummary
+
+
+class RequiredPart(VotersPart, WorkPart, LeaderPart, DescriptionPart):  # pylint: disable=duplicate-bases
     # There is no quorum or no agreed leader.
     is_degraded: bool
     # There is something to do.

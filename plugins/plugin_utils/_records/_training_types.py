@@ -9,6 +9,9 @@ from ...module_utils._release.new_checkout import Installation
 from ...module_utils._training.records import Entry, Version
 from ._types import Remaining
 
+# `renew` replaces a job that can't run, and `update` one that an earlier release has installed.
+ScheduleWork = t.Literal["add", "renew", "update", "remove"]
+
 
 class StartingPoint(t.TypedDict):
     """The files on the controller from which a training would start on a new machine."""
@@ -31,6 +34,8 @@ class StartingPoint(t.TypedDict):
     options: list[str] | None
     # The few options that its last row records. They are too few to run it with.
     recorded_options: list[str]
+    # The folder of supplemental data that its loop has read, which no set has.
+    supplement: str
 
 
 def new_point(kind: t.Literal["saved", "network", "series"], path: str) -> StartingPoint:
@@ -48,6 +53,7 @@ def new_point(kind: t.Literal["saved", "network", "series"], path: str) -> Start
         "commit": "",
         "options": None,
         "recorded_options": [],
+        "supplement": "",
     }
 
 
@@ -106,8 +112,10 @@ class TrainingWork(t.TypedDict):
 class TrainingPlan(TrainingWork):
     """The work, and where the trainings are not as requested."""
 
-    # The run schedules the check, which saves the trainings.
-    schedules: bool
+    # What the run does with the scheduled check, which saves the trainings.
+    schedule: ScheduleWork | None
+    # The commit that each training is to have. Without a cluster, the run's later checks keep to these.
+    commits: dict[str, str]
     # What the run is asked to do with each training, for the sentence about its result.
     tasks: dict[str, t.Literal["start", "change", "move", "stop"]]
     # The operator's variables for each start. They can be secrets, so no step returns them.
@@ -116,3 +124,7 @@ class TrainingPlan(TrainingWork):
     lines: list[str]
     effects: list[str]
     remaining: dict[str, Remaining]
+    # Why trainings that stay on their machines can't get their commits.
+    refusals: list[str]
+    # The operator's clone has uncommitted changes to RingRift's training loop.
+    has_edited_loop: bool

@@ -14,6 +14,7 @@ from .._base._tasks import Goal, Playbook
 from .._diagnosis._activity import Activity
 from .._diagnosis._types import GpuCount, NodeVitals
 from .._facts._status import HealthStatus
+from .._facts._training_record import TrainingRecord
 from .._findings._catalogue import Code, Severity
 from .._findings._findings import BasicFinding, ReportedStall
 from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, ResultKind, TrainingRisk
@@ -76,6 +77,7 @@ class ClusterSnapshot(t.TypedDict):
     evaluated: t.NotRequired[t.Annotated[bool, "false: an error prevented the evaluation"]]
     has_cluster: t.NotRequired[t.Annotated[bool, "false: the machines only train, so quorum and leader count as met"]]
     has_queue: t.NotRequired[t.Annotated[bool, "the leader's work queue could be read"]]
+    trainings: t.NotRequired[list[TrainingRecord]]
     leader: str | None
     leader_agreed: bool
     quorum: QuorumSummary
@@ -113,6 +115,15 @@ class PreviousCode(t.TypedDict):
 
     commit: str
     nodes: t.Annotated[list[str], "the nodes that have run it; empty: all"]
+
+
+class TrainingChange(t.TypedDict):
+    """What a run without a cluster has done to a declared training."""
+
+    name: str
+    is_edit: t.Annotated[bool, "it has followed an edit of the entry; otherwise it is an update"]
+    former_commit: str
+    commit: str
 
 
 class WaitedNode(t.TypedDict):
@@ -174,6 +185,7 @@ class ReportedRun(RunInfo, _RequestBefore2):
     wait_stopped: t.NotRequired[t.Annotated[bool, "that wait has ended early; `stopped` says why"]]
     notes: t.NotRequired[t.Annotated[list[str], "what else the operator should know about the result"]]
     subject: t.NotRequired[t.Annotated[str, "what the result calls a repair that has worked on trainings"]]
+    training_changes: t.NotRequired[list[TrainingChange]]
     has_schedule: t.NotRequired[t.Annotated[bool, "a scheduled check will save the loops that are not saved"]]
     setup_step: t.NotRequired[t.Annotated[SetupStep, "after `setup`, the next step of the set-up"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]

@@ -49,9 +49,13 @@ def for_run(step: NextStep, report: Report) -> NextStep:
         step = NextStep(f"{step.why.rstrip('.:')}. Until that is done, another run has the same result.")
     elif step.continues:
         step = step._replace(why=with_secrets(step.why, run.get("secret_options", ())))
-    why = _QUOTED_COMMAND.sub(lambda quoted: _with_locating_options(quoted[0], run), step.why)
-    why = _request.respelled(why, run.get("playbook_folder"))
-    return step._replace(why=why, command=for_same_cluster(step.command, run))
+    return step._replace(why=spelled_for_run(step.why, run), command=for_same_cluster(step.command, run))
+
+
+def spelled_for_run(text: str, run: ReportedRun) -> str:
+    """Return a text whose quoted commands reach this run's nodes."""
+    text = _QUOTED_COMMAND.sub(lambda quoted: _with_locating_options(quoted[0], run), text)
+    return _request.respelled(text, run.get("playbook_folder"))
 
 
 def command_for(group: FindingGroup, report: Report) -> Command:
@@ -59,9 +63,11 @@ def command_for(group: FindingGroup, report: Report) -> Command:
     return for_same_cluster(_with_keep_trainings(for_group(group), report).command, report["run"])
 
 
-def undo_command(run: ReportedRun) -> str | None:
+def undo_command(run: ReportedRun, has_cluster: bool = True) -> str | None:
     """Return the command that undoes a run and the earlier runs of the same update, if there is anything to undo."""
-    has_changes = run.get("lasting") or run.get("hosts_file") or run.get("first_run") or run.get("previous_code")
+    has_changes = any(map(run.get, ("lasting", "hosts_file", "first_run", "previous_code")))
+    if not has_cluster:
+        has_changes = any(not change["is_edit"] for change in run.get("training_changes", ()))
     if not has_changes or run["check_mode"] or _request.of(run).rolls_back:
         return None
     return for_same_cluster(PlaybookCommand(_request.undo(run)), run)
@@ -132,11 +138,16 @@ def _selfplay_in_the_way(request: Request, report: Report) -> list[str]:
 def _is_repetition(step: NextStep, report: Report) -> bool:
     """Return whether the step would only repeat this run, although the run has made no progress."""
     run = report["run"]
-    has_progressed = run.get("lasting") or report["after"]["connected"] > report["before"]["connected"]
+    has_progressed = (
+        run.get("lasting")
+        or run.get("training_changes")
+        or report["after"]["connected"] > report["before"]["connected"]
+    )
     has_continued = "waited" in run and report["changes"]
     has_undone = _request.of(run).rolls_back and report["changes"] and not report["stopped"]
     if step.waits or run["check_mode"] or has_progressed or has_continued or has_undone:
         return False
-    remainder = _request.remainder(run)
+    # A refused run has done no part of its request.
+    remainder = _request.of(run) if run.get("refusal") else _request.remainder(run)
     same = (_request.of(run), remainder, remainder._replace(variables=(), busy="", busy_wait=""))
     return isinstance(step.command, PlaybookCommand) and step.command.request in same

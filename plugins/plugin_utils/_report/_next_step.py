@@ -15,7 +15,7 @@ from .._base._command import PlaybookCommand
 from .._base._request import Request
 from .._findings._catalogue import DIAGNOSE, RESTART_NODE, SETUP, STABILIZE
 from .._records._types import Report, SetupStep
-from . import _advice, _request
+from . import _advice, _request, _snapshot
 from ._advice import NextStep, for_group
 from ._report import FindingGroup
 from ._run_end import RunEnd
@@ -32,6 +32,7 @@ def next_step(report: Report) -> NextStep:
     """Return the next step. Its command has this run's inventory and variables, so it targets the same cluster."""
     end = RunEnd(report)
     steps = (*_FIRST, *(_AFTER_SUCCESS if report["reached"] else _AFTER_PROBLEMS))
+    steps = steps if _snapshot.has_cluster(report["after"]) else _WITHOUT_CLUSTER
     advice = next(step for step in steps if step.applies(end)).advice(end)
     if absent_voters := end.voters_before(advice):
         advice = for_group(absent_voters)
@@ -107,14 +108,23 @@ _LEADERSHIP = (
     ),
 )
 
+_UNCHECKED_TRAINING = _about(
+    lambda end: next(iter(end.findings.of_causes("TRAINING_LOOP.lost", "TRAINING_LOOP.unknown")), None)
+)
+_WAITING_FOR_ITERATION = Step(
+    lambda end: end.remaining("training") and not end.run.get("failed"),
+    lambda end: end.again(
+        f"Run this again when the training on {_names(end.remaining('training')[:1])} has ended its iteration", True
+    ),
+)
+_SAVING = (
+    _about(lambda end: end.unsaved_loops),
+    Step(lambda end: end.run.get("setup_step") == "saving", lambda _: SETUP_STEPS["saving"]),
+)
+
 # The remaining nodes only need time.
 _WAITING = (
-    Step(
-        lambda end: end.remaining("training") and not end.run.get("failed"),
-        lambda end: end.again(
-            f"Run this again when the training on {_names(end.remaining('training')[:1])} has ended its iteration", True
-        ),
-    ),
+    _WAITING_FOR_ITERATION,
     Step(lambda end: end.waits_for_selfplay, lambda end: end.again("Finish the run on the skipped nodes")),
     Step(
         lambda end: end.waits_for_trial and end.request.nodes and end.run["progress"].get("others"),
@@ -208,7 +218,7 @@ _UNFINISHED = (
 _FIRST = (
     *_BLOCKED,
     *_LEADERSHIP,
-    _about(lambda end: next(iter(end.findings.of_causes("TRAINING_LOOP.lost")), None)),
+    _UNCHECKED_TRAINING,
     *_WAITING,
     *_UNFINISHED,
     Step(lambda end: end.earlier_tasks, lambda end: end.finish(end.earlier_tasks[0])),
@@ -241,8 +251,7 @@ _AFTER_SUCCESS = (
         ),
     ),
     _about(lambda end: end.severe_finding),
-    _about(lambda end: end.unsaved_loops),
-    Step(lambda end: end.run.get("setup_step") == "saving", lambda _: SETUP_STEPS["saving"]),
+    *_SAVING,
     Step(lambda end: end.findings.risks, lambda end: _advice.for_standing_risk(end.findings.risks[0])),
     Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
     Step(lambda _: True, lambda _: _NOTHING),
@@ -287,4 +296,26 @@ _AFTER_PROBLEMS = (
     ),
     Step(lambda end: end.status == "done", lambda _: NextStep("Repair the cluster", STABILIZE)),
     Step(lambda _: True, lambda end: end.again(f"{_RETRY} to finish the remaining work")),
+)
+
+# Machines that only train have no quorum, no leader and no jobs to wait for.
+_WITHOUT_CLUSTER = (
+    *_BLOCKED,
+    Step(lambda end: end.run.get("refusal"), lambda end: end.once_resolved(_RETRY)),
+    _UNCHECKED_TRAINING,
+    _about(lambda end: end.unchecked_machine),
+    _WAITING_FOR_ITERATION,
+    Step(lambda end: end.request.traits.uninstalls and end.status == "done", lambda _: _NOTHING),
+    _about(lambda end: end.unfinished_training),
+    Step(lambda end: end.run.get("failed"), lambda end: end.again(_RETRY, waits=True)),
+    _about(lambda end: end.severe_finding),
+    Step(lambda end: end.earlier_tasks, lambda end: end.finish(end.earlier_tasks[0])),
+    _about(lambda end: end.differing_training),
+    Step(lambda end: end.status == "unfinished", lambda end: end.again(_RETRY, waits=True)),
+    *_SAVING,
+    _about(lambda end: next(iter(end.findings.of_code("MACHINE_SILENT")), None)),
+    # The command in this advice only works once the machine is destroyed.
+    Step(lambda end: end.free_machine, lambda end: NextStep(for_group(t.cast(FindingGroup, end.free_machine)).why)),
+    Step(lambda end: end.has_worked and "setup_step" in end.run, lambda end: SETUP_STEPS[end.run["setup_step"]]),
+    Step(lambda _: True, lambda _: _NOTHING),
 )

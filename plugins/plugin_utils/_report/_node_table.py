@@ -12,7 +12,7 @@ HEADER = ("NODE", "ROLE", "STATE", "UP FOR", "JOBS", "GPU", "DISK", "CODE")
 # In a larger cluster, only the nodes that need attention are listed.
 MAX_NODES = 30
 NOT_SAVED = "NOT SAVED"
-_ROLES = ("leader", "voter", "worker", "trainer", "-")
+_ROLES = ("leader", "voter", "worker", "trainer", "unused", "-")
 _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 
 
@@ -61,7 +61,7 @@ def state_of(node: NodeSummary) -> str | None:
     """Return why a node does not count as connected, or None if it does."""
     status, vitals = _snapshot.node_status(node), node.get("vitals")
     if "ONLY_TRAINS" in node["findings"]:
-        return None
+        return "UNKNOWN" if Trait.NO_ACCESS.codes.intersection(node["findings"]) else None
     if status == "failed" and {"STARTING", "RESTART_LOOP"} <= set(node["findings"]):
         return "DOWN"
     if status == "failed":
@@ -79,8 +79,11 @@ def _row(
     is_skipped = not Trait.SKIPPED.codes.isdisjoint(node["findings"])
     is_missing = "NO_ORCHESTRATOR" in node["findings"] and not node["connected"]
     state = "skipped" if is_skipped and not is_missing else state_of(node) or state_if_connected
-    role, state = ("trainer", "-") if "ONLY_TRAINS" in node["findings"] else (role, state)
     vitals = node.get("vitals")
+    if "ONLY_TRAINS" in node["findings"] or not _snapshot.has_cluster(snapshot):
+        is_named = any(name in (record["node"], record["machine"]) for record in snapshot.get("trainings", ()))
+        role = "trainer" if is_named or (vitals and "loops" in vitals) else "unused"
+        state = "skipped" if is_skipped else state_if_connected if vitals else "UNKNOWN"
     if vitals is None:
         return (_text.one_line(name), role, state, "-", f"- ({NOT_SAVED})" if _is_unsaved(node) else "-", *"---")
     jobs, disk = vitals["jobs"], vitals["disk_percent"]

@@ -15,8 +15,10 @@ from .._base import _tasks, _text
 from .._base._request import Request
 from .._diagnosis.leader import _revision
 from .._diagnosis.node import _protection
-from .._facts import _facts
-from .._records._types import OpenTask, Report, ReportedRun
+from .._facts import _facts, _services
+from .._findings import _findings
+from .._findings._findings import Finding
+from .._records._types import OpenTask, Report, ReportedFinding, ReportedRun
 from . import _request, _verdict
 
 KEPT_SECONDS = 7 * 86400.0
@@ -146,7 +148,9 @@ def is_fulfilled(task: OpenTask, observation: Observation, checked_at: float) ->
     if traits.undoes_runs:
         return bool(task["commit"]) and commits.isdisjoint((task["commit"], None))
     is_managed = observation["written"]["generation"] or observation["running"]["generation"]
-    return not (is_managed or observation["disabled_watchdogs"] or "written" in observation["errors"])
+    training = _services.declared(observation)
+    is_stopping = training and training["declared"] and training["declared"]["entry"]["is_stopping"]
+    return not (is_managed or is_stopping or observation["disabled_watchdogs"] or "written" in observation["errors"])
 
 
 def is_fulfilled_on_mac(task: OpenTask, name: str, witness: Observation, checked_at: float) -> bool:
@@ -166,6 +170,21 @@ def _age(task: OpenTask, checked_at: float) -> float:
 def of_earlier_runs(run: ReportedRun) -> list[OpenTask]:
     """Return the unfinished tasks besides the run's own, which its result describes."""
     return [task for task in run.get("open_tasks", ()) if task["started"] != run["started"]]
+
+
+def with_advice_for_removal(report: Report) -> Report:
+    """Return the report with the right advice for a training that an unfinished removal has stopped.
+
+    Its entry is still there, so `stabilize` would start it again.
+    """
+    tasks = report["run"].get("open_tasks", ())
+    nodes = {name for task in tasks if traits_of(task).uninstalls for name in task["nodes"]}
+    findings = []
+    for finding in report["after"]["findings"]:
+        is_removed = finding["node"] in nodes and finding.get("obstacle") in ("training_due", "training_differs")
+        advised = _findings.with_obstacle(t.cast(Finding, finding), "training_is_removed") if is_removed else finding
+        findings.append(t.cast(ReportedFinding, advised))
+    return {**report, "after": {**report["after"], "findings": findings}}
 
 
 def sentence(task: OpenTask) -> str:

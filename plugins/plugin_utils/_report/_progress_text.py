@@ -7,6 +7,7 @@ import time
 
 from .._base import _text
 from .._facts._progress import LoopProgress, describe_results
+from .._facts._training_record import TrainingRecord
 from .._records._types import ClusterSnapshot
 
 HOUR, DAY = 3600.0, 86400.0
@@ -23,8 +24,28 @@ def loops(snapshot: ClusterSnapshot) -> list[tuple[str, LoopProgress]]:
 
 
 def lines(snapshot: ClusterSnapshot, now: float) -> list[str]:
-    """Return a line for each loop."""
-    return [_text.one_line(f"{title(loop['name'], node)}: {describe(loop, now)}") for node, loop in loops(snapshot)]
+    """Return a line for each loop, and for each declared training that no checked machine has."""
+    records = {(record["machine"], record["name"]): record for record in snapshot.get("trainings", ())}
+    texts = []
+    for node, loop in loops(snapshot):
+        record = records.pop((node, loop["name"]), None) if loop["is_declared"] else None
+        texts.append(f"{title(loop['name'], node)}: {describe(loop, now)}{_versions(record) if record else ''}")
+    for record in records.values():
+        saved = f"saved up to iteration {record['saved_iteration']} of {record['target']}"
+        node = record["machine"] or record["node"]
+        texts.append(f"{title(record['name'], node)}: {record['phase']}; {saved}{_versions(record)}")
+    return [_text.one_line(text) for text in texts]
+
+
+def _versions(record: TrainingRecord) -> str:
+    text = f"; commit {record['commit'][:7]}" if record["commit"] else ""
+    if record["next_commit"]:
+        return f"{text}; trying a new version on {record['next_commit'][:7]}"
+    return (
+        f"{text}; its new version on {record['rejected_commit'][:7]} was rejected"
+        if record["rejected_commit"]
+        else text
+    )
 
 
 def title(name: str, node: str) -> str:

@@ -6,7 +6,6 @@
 The terminal output (`_console.py`) and the pages (`_page.py`) are generated from it.
 """
 
-import functools
 import typing as t
 
 from ...module_utils._node.changes import Change, from_kinds, kinds_of
@@ -65,6 +64,7 @@ def snapshot_of(diagnosis: DiagnosisSummary) -> ClusterSnapshot:
         "evaluated": diagnosis.get("evaluated", True),
         "has_queue": diagnosis.get("has_queue", False),
         "has_cluster": diagnosis.get("has_cluster", True),
+        "trainings": diagnosis.get("trainings", []),
         "leader": state["leader"],
         "leader_agreed": state["leader_agreed"],
         "quorum": {
@@ -226,9 +226,12 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
     past = _history.parse(earlier)
     started = str(report["run"]["started"] or "")
     snapshots = [report["before"], report["after"]]
-    is_resolved = functools.partial(_resolution.is_resolved, report=report)
+
+    def is_resolved(key: str) -> bool:
+        return _resolution.is_resolved(key, report) or _resolution.is_given_up(key, report)
+
     records = _history.update_records(snapshots, past, started, is_resolved=is_resolved, mutes=mutes)
-    if _snapshot.checked_none(report["after"]):
+    if _snapshot.is_cut_off(report["after"]):
         # The controller itself was probably offline. Recording this would mark all nodes as gone after a day.
         records = past["findings"]
     point: TrendPoint = {

@@ -23,6 +23,7 @@ from .._records._types import (
     ReportedFinding,
     ReportedRun,
     SavedPlan,
+    TrainingChange,
 )
 from . import _headline, _history, _next_step, _page, _report, _request, _result, _screen, _verdict
 from ._saved_metrics import SavedMetrics
@@ -166,6 +167,12 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
         if nodes or past_run["hosts_file"] or past_run["reverted"] or past_run["undoes"]:
             runs.append(past_run)
     return runs
+
+
+def training_runs(directory: str, before: str) -> dict[str, list[TrainingChange]]:
+    """Return what each run before the run `before` has done to the trainings, if it had no cluster."""
+    runs = (report.get("run") for report in _earlier_reports(directory, before, 10**6))
+    return {run["id"]: run["training_changes"] for run in runs if isinstance(run, dict) and "training_changes" in run}
 
 
 def commit_of(run: ReportedRun) -> str:

@@ -11,7 +11,7 @@ its probe may have failed, or a worse finding may have replaced it. Alerts, the 
 import typing as t
 
 from .._base import _providers
-from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, RETIRED_CAUSES, SEVERE, Code, Trait
+from .._findings._catalogue import CATALOGUE, OF_MACHINES, PROBLEM_PROBES, RETIRED_CAUSES, SEVERE, Code, Trait
 from .._findings._work import OUTCOME_OF
 from .._records._types import ClusterSnapshot, Report
 from . import _history, _snapshot
@@ -51,6 +51,8 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     found = [_history.key(finding) for finding in after["findings"]]
     if _snapshot.checked_none(after) or key in found or key in map(_history.without_cause, found):
         return False
+    if needs_missing_cluster(key, report):
+        return set(checked_nodes(report)) >= after["nodes"].keys()
     if node and _fails_for_other_cause(key, found):
         return False
     # A leader that keeps crashing responds for a while after each start.
@@ -78,6 +80,13 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
 
 
+def needs_missing_cluster(key: str, report: Report) -> bool:
+    """Return whether a problem is that of a cluster, and there is none."""
+    code, _node = parse_key(key)
+    is_of_cluster = key == QUORUM_LOST or (code is not None and code not in OF_MACHINES)
+    return is_of_cluster and not _snapshot.has_cluster(report["after"])
+
+
 def is_retired(key: str) -> bool:
     """Return whether no rule reports a cause any more. A key with only a code may stand for any of its causes."""
     name = key.partition(" ")[0]
@@ -85,10 +94,18 @@ def is_retired(key: str) -> bool:
 
 
 def is_unmonitored(key: str, report: Report) -> bool:
-    """Return whether a problem's node is in maintenance or no longer a member. The cluster still needs a leader."""
+    """Return whether a problem's node is in maintenance, given up or no member. The cluster still needs a leader."""
     code, name = parse_key(key)
     node = report["after"]["nodes"].get(name)
-    return bool(name) and code not in Trait.LEADERSHIP.codes and (node is None or "MAINTENANCE" in node["findings"])
+    is_skipped = node is None or "MAINTENANCE" in node["findings"] or is_given_up(key, report)
+    return bool(name) and code not in Trait.LEADERSHIP.codes and is_skipped
+
+
+def is_given_up(key: str, report: Report) -> bool:
+    """Return whether a problem is that of a free machine which has fallen silent since. No check will see it end."""
+    code, name = parse_key(key)
+    node = report["after"]["nodes"].get(name)
+    return node is not None and "MACHINE_SILENT" in node["findings"] and code != "MACHINE_SILENT"
 
 
 def _fails_for_other_cause(key: str, found: t.Container[str]) -> bool:

@@ -4,6 +4,7 @@
 """Decide whether a run has fulfilled its request. That is not the verdict, which is about the cluster. Pure."""
 
 from .._base import _text
+from .._facts._phases import ACTIVE
 from .._records._types import Goal, Progress, RemainingReason, Report, ResultStatus
 from . import _request, _snapshot
 
@@ -70,10 +71,23 @@ def sentence(report: Report) -> str:
         count = (
             f"{after['connected']} of {after['expected']} nodes run {progress['version']}, and {after['leader']} leads"
         )
+    if outcome == "done" and goal in ("update", "rollback") and not _snapshot.has_cluster(report["after"]):
+        count = _commits_of_trainings(report)
     names = _text.compact_names(remaining(report)) if outcome == "unfinished" else ""
     text = f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}"
     kept = _text.compact_names(progress.get("kept", ())) if progress else ""
     return _text.one_line(f"{text} Not updated, because of a training service: {kept}." if kept else text)
+
+
+def _commits_of_trainings(report: Report) -> str:
+    """Return a text such as `lane gets 7eddfab after its current iteration`."""
+    parts = []
+    for record in report["after"]["trainings"]:
+        if record["next_commit"]:
+            parts.append(f"{record['name']} tries {_request.short(record['next_commit'])} after its current iteration")
+        elif record["phase"] in ACTIVE:
+            parts.append(f"{record['name']} runs {_request.short(record['commit'])}")
+    return "; ".join(parts)
 
 
 def _count(goal: Goal, progress: Progress) -> str:

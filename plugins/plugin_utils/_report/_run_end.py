@@ -9,7 +9,7 @@ from .._base import _command, _providers
 from .._base._command import PlaybookCommand
 from .._base._request import Playbook, Request
 from .._facts._facts import UPSTREAM_MIN_VOTERS
-from .._findings._catalogue import SEVERE, prevents_joining
+from .._findings._catalogue import SEVERE, STABILIZE, prevents_joining
 from .._records._types import OpenTask, RemainingReason, Report
 from . import _advice, _causes, _open_tasks, _request, _result, _verdict
 from ._advice import NextStep
@@ -164,6 +164,33 @@ class RunEnd:
         """The finding about the loops whose copies are due, unless a scheduled check will make them."""
         groups = [] if self.run.get("has_schedule") else self.findings.of_causes("MODEL_UNSAVED.due")
         return next(iter(groups), None)
+
+    @property
+    def unchecked_machine(self) -> FindingGroup | None:
+        """The finding about a machine that is needed, and can't be checked."""
+        groups = self.findings.severe
+        return next((group for group in groups if group["code"] in ("CONTROLLER_OFFLINE", "UNREACHABLE")), None)
+
+    @property
+    def unfinished_training(self) -> FindingGroup | None:
+        """The finding that explains why this run has left a training unfinished, unless that only asks for a run."""
+        groups = (group for group in self.findings.of_code("TRAINING_LOOP") if group["severity"] != "info")
+        own = (group for group in groups if set(group["nodes"]).intersection(self.remaining()))
+        return next((group for group in own if group["first"] != STABILIZE or group["waits"]), None)
+
+    @property
+    def differing_training(self) -> FindingGroup | None:
+        """The minor finding about a training that a run would bring in line with its entry."""
+        groups = self.findings.of_causes("TRAINING_LOOP.differs", "TRAINING_LOOP.stopped")
+        return next((group for group in groups if group["first"].changes_something), None)
+
+    @property
+    def free_machine(self) -> FindingGroup | None:
+        """The finding about a finished training whose machine the operator can give up."""
+        free = {item["node"] for item in self.after["findings"] if item.get("obstacle") == "machine_is_free"}
+        return next(
+            (group for group in self.findings.of_causes("TRAINING_LOOP.finished") if free & {*group["nodes"]}), None
+        )
 
     @property
     def outdated_leader(self) -> list[FindingGroup]:

@@ -83,7 +83,7 @@ def report_lines(
     # A preview has printed its causes above its plan.
     shows_causes = traits.only_diagnoses or not (run["check_mode"] and _report.has_work(report))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
-    has_table = traits.only_diagnoses and not _snapshot.checked_none(after)
+    has_table = traits.only_diagnoses and after["nodes"] and not _snapshot.checked_none(after)
     table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []
     # After a run without work, the result says so.
     changes = [] if traits.only_diagnoses else _change_text.lines(report)
@@ -108,7 +108,7 @@ def report_lines(
     files = {
         "report": [_relative(f"{path}/report.html")] if path else [],
         "plan": [_relative(f"{path}/plan.html")] if path and run.get("plan") else [],
-        "undo": list(filter(None, [_advice.undo_command(run)])),
+        "undo": list(filter(None, [_advice.undo_command(run, _snapshot.has_cluster(after))])),
     }
     state = _state(after, report["before"] if report["verified"] else None)
     verdict = [_result.sentence(report), *_headline.lines(report), state, *_gpus.verdict(after), *_forecast(report)]
@@ -124,7 +124,7 @@ def status_lines(
     """Return the table of nodes and the verdict, with the local time of the check."""
     checked = datetime.datetime.fromtimestamp(moment).astimezone().strftime("Checked on %a %d %b at %H:%M %Z.")
     ending = [*verdict, _state(snapshot), *_gpus.verdict(snapshot), checked]
-    table = [] if _snapshot.checked_none(snapshot) else _node_table.lines(snapshot, coverage)
+    table = [] if _snapshot.checked_none(snapshot) or not snapshot["nodes"] else _node_table.lines(snapshot, coverage)
     progress = _layout.labelled("training", _progress_text.lines(snapshot, moment), None)
     last_day = _layout.labelled("24 h", history, _layout.LOG_WIDTH)
     return _joined(table, [*progress, *last_day], _layout.paragraphs(ending, _layout.LOG_WIDTH))

@@ -39,6 +39,8 @@ def disconnected(snapshot: ClusterSnapshot) -> int:
 
 def missing_nodes(snapshot: ClusterSnapshot) -> list[str]:
     """Return the expected nodes that are disconnected, or not known to be connected."""
+    if not has_cluster(snapshot):
+        return []
     return [
         name
         for name, node in snapshot["nodes"].items()
@@ -59,6 +61,12 @@ def checked_none(snapshot: ClusterSnapshot) -> bool:
         return True
     any_checked = any("failed_probes" in node for node in snapshot["nodes"].values())
     return "UNREACHABLE" in codes and not (any_checked or snapshot["connected"] or disconnected(snapshot))
+
+
+def is_cut_off(snapshot: ClusterSnapshot) -> bool:
+    """Return whether the controller is the likely reason that no node was checked. A lone machine may just be gone."""
+    is_offline = any(finding["code"] == "CONTROLLER_OFFLINE" for finding in snapshot["findings"])
+    return checked_none(snapshot) and (has_cluster(snapshot) or is_offline)
 
 
 def has_never_started(snapshot: ClusterSnapshot) -> bool:

@@ -5,11 +5,12 @@
 
 import typing as t
 
-from .._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
+from .._findings._catalogue import OUTAGE_SYMPTOMS, SEVERE, Cause, Code, Trait, prevents_joining
 from .._records._types import ClusterSnapshot, ReportedFinding
 from . import _history
 
 FindingsByNode = dict[str | None, list[ReportedFinding]]
+_OF_UNCHECKED_TRAINING: tuple[Cause, ...] = ("TRAINING_LOOP.lost", "TRAINING_LOOP.unknown")
 
 
 def explanations(finding: ReportedFinding, by_node: FindingsByNode) -> list[ReportedFinding]:
@@ -34,7 +35,9 @@ def _possible_causes(finding: ReportedFinding, by_node: FindingsByNode) -> list[
     if code == "UNREACHABLE":
         meaning = finding.get("cause")
         of_controller = [other for other in by_node.get(None, ()) if meaning and other.get("cause") == meaning]
-        return of_controller or [other for other in others if other["code"] == "OVERLAY_KEY_EXPIRED"]
+        # The finding about a training has this one's evidence, and the advice that keeps the training.
+        of_training = [other for other in others if other["cause_name"] in _OF_UNCHECKED_TRAINING]
+        return of_controller or [other for other in others if other["code"] == "OVERLAY_KEY_EXPIRED"] or of_training
     if code == "START_LIMIT_HIT":
         return [other for other in others if other["code"] == "STALE_LOCK" and not explanations(other, by_node)]
     if code == "STALE_LOCK":

@@ -200,6 +200,11 @@ class RunState:
         return self.final_plan if self.final_plan and "before" in self.final_plan else self.plan
 
     @property
+    def has_cluster(self) -> bool:
+        """Whether the run's first check has found a cluster."""
+        return self.plan["before"].get("has_cluster", True)
+
+    @property
     def only_restarts_macs(self) -> bool:
         """Whether the limit selects no managed node, so that the run checks all of them and changes none."""
         return self.limited_to is not None and set(self.limited_to).isdisjoint(self.setup["scope"])

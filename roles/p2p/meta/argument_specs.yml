@@ -131,8 +131,9 @@ argument_specs:
       p2p_gone:
         description:
           - The names of machines that no longer exist, or patterns such as V(vast-3*). C(stabilize) marks them as
-            terminated in the hosts file, and removes them from the voters. It refuses if one still sends heartbeats.
-            C(recover) takes the lost voters from it.
+            terminated in the hosts file, and removes them from the voters. It refuses if one is reached or sends
+            heartbeats. C(recover) takes the lost voters from it.
+          - Without a cluster, it also refuses while an unfinished training names one.
         type: list
         elements: str
         default: []
@@ -203,7 +204,7 @@ argument_specs:
             sends a message when a critical or high finding is confirmed or resolved, and otherwise once a day. The
             collection never prints the URL or writes it to a report.
           - V(true) reads the URL from C(RINGRIFT_SLACK_WEBHOOK), C(SLACK_WEBHOOK_URL) or C(~/.ringrift_slack_webhook),
-            in this order.
+            in this order. Without this setting, a scheduled check uses that file if it exists.
         type: raw
         no_log: true
         version_added: 1.3.0
@@ -283,6 +284,7 @@ argument_specs:
           - Whether a set-up on the Mac keeps it from sleeping by itself while it leads on mains power. This uses
             C(caffeinate), and changes no system setting.
           - If you switch it off later, run the set-up again. That takes effect at the Mac's next restart.
+          - The scheduled check does the same while a declared training is unfinished.
         type: bool
         default: true
         version_added: 5.0.0

@@ -6,9 +6,22 @@
   ansible.builtin.include_tasks: paused.yml
   run_once: true
 
+# The check comes first, so that no interruption leaves a training that nothing saves.
+- name: Schedule, renew or remove the check that saves the trainings
+  ringrift.p2p.run_step:
+    step: schedule_saving
+  run_once: true
+  ignore_errors: true  # the trainings still start, and the report has the reason
+  register: __p2p_saving_scheduled
+  when:
+    - __p2p_training_turn.schedule is not none
+    - not p2p_stopped
+
 - name: Apply the declared trainings
   ansible.builtin.include_role: {name: ringrift.p2p.trainer, tasks_from: apply}
-  when: not p2p_stopped
+  when:
+    - __p2p_training_turn.work is defined
+    - not p2p_stopped
 
 - name: Observe all nodes again
   ansible.builtin.include_tasks: last_look.yml

@@ -22,6 +22,12 @@
   become: true
   register: __p2p_found
 
+- name: Fail if the node has none
+  ansible.builtin.assert:
+    that: __p2p_found.observation.hosts_file.sha256 is not none
+    fail_msg: "{{ inventory_hostname }} has no hosts file. Only a node with an orchestrator has one, and `ansible-playbook ringrift.p2p.status` shows those."
+    quiet: true
+
 - name: Read it
   ansible.builtin.slurp:
     src: "{{ __p2p_found.observation.hosts_file.path }}"

@@ -21,7 +21,9 @@
       ignore_unreachable: true
       ignore_errors: true  # the report lists such a failure
       register: __p2p_purged
-      when: inventory_hostname in __p2p_purge.nodes
+      when:
+        - inventory_hostname in __p2p_purge.nodes
+        - p2p_observed.observation is defined
 
     # No later task calls a node, so the code does not come back.
     - name: Delete the code that the nodes keep for checks

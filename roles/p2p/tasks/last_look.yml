@@ -12,7 +12,7 @@
 - name: Confirm the leader and the connected nodes
   ansible.builtin.import_tasks: settle.yml
 
-- name: Diagnose the cluster again
+- name: Diagnose again
   ringrift.p2p.judge:
     observed: p2p_observed_again
   run_once: true

@@ -11,7 +11,7 @@
   run_once: true
   register: p2p_begun
 
-- name: Observe each node, with its orchestrator, locks, seeds, relays and GPUs
+- name: Observe each node
   ringrift.p2p.observe:
     first: true
   become: true
@@ -22,7 +22,7 @@
 - name: Confirm the leader and the connected nodes
   ansible.builtin.import_tasks: settle.yml
 
-- name: Find stale locks, unreachable seeds, wrong GPU roles and missing relays, and plan the repairs
+- name: Find the problems, and plan the work
   ringrift.p2p.judge:
   run_once: true
   ignore_errors: true  # then there is no work, and the report has the reason

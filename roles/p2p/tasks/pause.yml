@@ -15,6 +15,13 @@
   run_once: true
   register: p2p_begun
 
+- name: Fail if no node can hold the pause
+  ansible.builtin.assert:
+    that: p2p_pause_state == 'resumed' or p2p_begun.voters | length > 0
+    fail_msg: "The hosts file names no node that holds a pause. To block this controller's runs, set `p2p_paused: <reason>` in your settings."
+    quiet: true
+  run_once: true
+
 # The voters decide whether runs are paused. A worker's copy stops a restart that is already waiting there.
 - name: Write or remove the pause on each node
   ringrift.p2p.run_pause:

@@ -9,16 +9,6 @@
   run_once: true
   register: __p2p_training_turn
 
-- name: Run the role trainer
+- name: Do that work
   ansible.builtin.include_tasks: apply_trainings.yml
-  when: __p2p_training_turn.work is defined
-
-- name: Schedule the check that saves the trainings
-  ringrift.p2p.run_step:
-    step: schedule_saving
-  run_once: true
-  ignore_errors: true  # the trainings still run, and the report has the reason
-  register: __p2p_saving_scheduled
-  when:
-    - __p2p_training_turn.schedules | default(false)
-    - not p2p_stopped
+  when: __p2p_training_turn.schedule is defined

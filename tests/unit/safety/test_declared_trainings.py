@@ -251,6 +251,7 @@ def test_another_controller_only_reports_until_the_training_is_stopped_by_hand(s
 def test_an_entry_continues_the_series_of_the_operator_s_loop(scene):
     machine, code = scene.cluster.machines[scene.first], "/root/ringrift/ai-service"
     words = [linux.PYTHON, "scripts/minimal_alphazero_loop.py", "--work-dir", "data/own"]
+    words += ["--supplemental-data-dir", "data/extra"]
     loop, work = linux.Process(machine, words, directory=code), WorkFolder(scene.path(scene.first, f"{code}/data/own"))
     work.clock = lambda: scene.cluster.now
     work.begin()
@@ -262,9 +263,9 @@ def test_an_entry_continues_the_series_of_the_operator_s_loop(scene):
     assert "still runs" in scene.play(status="unfinished").text and not scene.running()
     with machine.entered():
         loop.exit(0)
-    scene.play()
+    assert "data/extra is left behind" in scene.play().text
     scene.iterate()
-    scene.check()
+    assert not loop_findings(scene.check())
     assert (
         scene.saved() == {"lane": 2} and (scene.cluster.folder / f"networks/{scene.first}/own-1/training.json").exists()
     )

@@ -250,6 +250,7 @@ def test_a_dead_machine_keeps_its_mark_and_its_last_set_is_named(scene, is_copie
     scene.iterate("a", "b")
     scene.check() if is_copied else scene.play("diagnose")
     scene.machine.power_off()
+    scene.cluster.without_ssh = {scene.name}
     check = observe.ActionModule.run
 
     def check_unless_dead(action, tmp=None, task_vars=None):

@@ -24,7 +24,9 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     """Report each node that has long been unreachable, and whose heartbeats no other node receives."""
     # If no node can be observed, the controller is probably cut off.
     for name, since in sorted(view.context.lost_long.items()) if view.observed else ():
-        is_explained = view.context.tailscale.problem() or _tailscale.new_identity(name, view)
+        # The finding about an unfinished training has the advice for its machine.
+        is_needed = view.context.trainings.needing(name)
+        is_explained = is_needed or view.context.tailscale.problem() or _tailscale.new_identity(name, view)
         if name in view.unobserved and not (view.state["nodes"][name]["seen_by"] or is_explained):
             evidence = [f"unreachable since {since}, and no other node receives its heartbeats"]
             if name in view.cluster["voters"]:

@@ -90,6 +90,12 @@ def are_unused(observation: Observation, host: Host) -> bool:
     return bool(ready) and all(map(is_unused, ready))
 
 
+def are_held(observation: Observation) -> bool:
+    """Return whether a process may use one of the node's GPUs. A trainer often shows no load for a moment."""
+    gpus = observation["gpus"]["found"] if observation["gpus"] else []
+    return not all(_holds_nothing(gpu) if gpu["used_mib"] is not None else is_unused(gpu) for gpu in gpus)
+
+
 def is_unused(gpu: Gpu) -> bool:
     """Return whether a GPU is known to compute nothing at the moment. Memory that a process holds is no work."""
     return _holds_nothing(gpu) or (gpu["utilization"] is not None and gpu["utilization"] <= IDLE_UTILIZATION)

@@ -24,7 +24,7 @@ from ..._facts._facts import (
     was_stopped,
 )
 from ..._findings import _findings
-from ..._findings._catalogue import Cause, Code, Trait
+from ..._findings._catalogue import OF_MACHINES, Cause, Trait
 from ..._findings._findings import Finding
 from .. import _commands
 from .._view import ClusterView
@@ -32,15 +32,6 @@ from . import _protection
 
 # These findings are false while a node has no peer that could respond to it.
 _NEED_PEERS = (Trait.QUORUM | Trait.NO_SINGLE_LEADER).codes | {"NOT_CONNECTED", "SEEDS_UNREACHABLE", "SEED_DEAD"}
-# These findings also matter on a machine that only runs a declared training.
-_OF_TRAININGS: tuple[Code, ...] = (
-    "TRAINING_LOOP",
-    "MODEL_UNSAVED",
-    "DISK_LOW",
-    "GPU_UNUSABLE",
-    "GPU_UNKNOWN",
-    "PROBE_FAILED",
-)
 
 
 def same_machine(observations: Observations) -> dict[str, Finding]:
@@ -159,7 +150,7 @@ def with_one_finding_each(findings: t.Sequence[Finding], view: ClusterView) -> l
     reported = [
         item
         for item in findings
-        if item["node"] not in replacements or (item["node"] in context.only_trains and item["code"] in _OF_TRAININGS)
+        if item["node"] not in replacements or (item["node"] in context.only_trains and item["code"] in OF_MACHINES)
     ]
     reported += replacements.values()
     remaining = [

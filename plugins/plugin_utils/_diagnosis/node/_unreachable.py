@@ -11,6 +11,7 @@ import typing as t
 from ....module_utils._node import address
 from ..._base import _text
 from ..._base._changes import TaskFailure
+from ..._facts import _silence
 from ..._findings import _findings
 from ..._findings._catalogue import DIAGNOSE, Cause
 from ..._findings._findings import Finding
@@ -51,10 +52,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
 
 def _uses_tailscale(name: str, view: ClusterView) -> bool:
     """Return whether SSH has failed, and runs over Tailscale."""
-    host = view.cluster["hosts"][name]
     has_failed = name in view.context.unreachable and name not in view.context.invalid
-    is_tailscale = address.is_tailscale(host["ssh_host"] or "") or host["ssh_host"] == host["tailscale_address"]
-    return has_failed and is_tailscale
+    return has_failed and _silence.uses_tailscale(view.cluster["hosts"][name])
 
 
 def _cut_off_nodes(view: ClusterView) -> list[str]:
@@ -98,11 +97,11 @@ def _failures(view: ClusterView) -> dict[str, TaskFailure]:
 
 
 def controller_offline(view: ClusterView) -> Finding | None:
-    """Return a finding if the controller seems to be offline: it reaches none of several nodes, and none responded."""
+    """Return a finding if the controller seems to be offline."""
     failures, managed = _failures(view), list(filter(view.is_managed, view.members))
-    causes = [failures[name].cause for name in managed if name in failures]
-    if not len(managed) == len(causes) > 1 or any(cause and cause.node_responded for cause in causes):
+    if not _silence.is_controller_offline(view.cluster, failures, view.context.has_cluster):
         return None
+    causes = [failures[name].cause for name in managed]
     evidence = [f"{name}: {failure.message}" for name, failure in failures.items()][:3]
     finding = _findings.make("CONTROLLER_OFFLINE", None, evidence, missed=True)
     if _cut_off_nodes(view) and (problem := view.context.tailscale.problem()):

@@ -9,6 +9,7 @@ from ....module_utils._node.training_services import ServiceRole
 from ....module_utils._observation.schema import Observation, TrainingService, WorkFolder
 from ....module_utils._service.busy import JobKind
 from ..._facts import _facts, _phases, _progress, _services
+from ..._facts._training_record import TrainingRecord
 from .._types import NodeVitals
 from . import _crashes
 
@@ -17,8 +18,8 @@ REVISION_LENGTH = 7
 _JOB_KINDS: dict[ServiceRole, JobKind] = {"loop": "training", "worker": "selfplay", "evaluator": "other"}
 
 
-def of(observation: Observation) -> NodeVitals:
-    """Return the vitals of a node."""
+def of(observation: Observation, record: TrainingRecord | None = None) -> NodeVitals:
+    """Return the vitals of a node. `record` is that of its declared training."""
     software, view, journal = observation["orchestrator"], observation["view"], observation["journal"]
     # RingRift's orchestrator reports a version such as `main@2aa9f89`.
     reported = ((view["version"] if view else None) or "").partition("@")[2]
@@ -44,18 +45,20 @@ def of(observation: Observation) -> NodeVitals:
     if not _facts.has_started(observation) and (_facts.is_fresh(observation) or not _facts.has_code(observation)):
         vitals["is_new"] = True
     shown = (service for service in observation["services"] if service["pid"] or service["declared"])
-    if loops := [_position(service, service["work"]) for service in shown if service["work"]]:
+    if loops := [_position(service, service["work"], record) for service in shown if service["work"]]:
         vitals["loops"] = loops
-    if progress := _progress.shown_loops(observation):
+    if progress := _progress.shown_loops(observation, record):
         vitals["progress"] = progress
     if unsaved := [work["path"] for work in _services.unsaved(observation)]:
         vitals["unsaved"] = unsaved
     return vitals
 
 
-def _position(service: TrainingService, work: WorkFolder) -> str:
+def _position(service: TrainingService, work: WorkFolder, record: TrainingRecord | None) -> str:
     """Return the iteration and the stage of a loop, or the phase of a declared training that works on none."""
-    phase = _phases.of(service) if service["declared"] else "running"
+    phase: _phases.Phase = "running"
+    if service["declared"]:
+        phase = record["phase"] if record else _phases.of(service)
     if phase not in ("running", "stopping"):
         return phase
     stage = _progress.stage_of(work)

@@ -3,9 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compare each training loop with what the previous check has seen of it. Pure."""
 
+import hashlib
 import typing as t
 
-from ....module_utils._observation.schema import TrainingService, WorkFolder
+from ....module_utils._observation.schema import DeclaredTraining, TrainingService, WorkFolder
+from ....module_utils._training import records
 from ..._facts import _services
 from .._activity import Loop, new_loop
 from .._view import ClusterView
@@ -61,7 +63,20 @@ def _tracked(service: TrainingService, known: t.Sequence[Loop], now: float) -> L
         # A runner starts the loop for each iteration, and counts its failures itself.
         "restarts": 0 if service["declared"] else _restarts(service, earlier, now),
     }
+    if service["declared"]:
+        loop = _with_new_version(loop, service["declared"], earlier or new_loop(), now)
     return _with_folder(loop, work, in_folder or new_loop(), now) if work else loop
+
+
+def _with_new_version(loop: Loop, training: DeclaredTraining, earlier: Loop, now: float) -> Loop:
+    """Follow a declared training's new version until it has finished an iteration, or has been rejected."""
+    version = training["entry"]["version"]
+    digest = hashlib.sha256(ascii([version[key] for key in ("code", "options", "variables")]).encode()).hexdigest()[:12]
+    was_new = earlier["new_version"] == digest
+    if records.is_same(training["state"]["trusted"], version):
+        return {**loop, "proven_at": now if was_new else earlier["proven_at"]}
+    is_new = _services.has_new_version(training) or (was_new and not _services.is_rejected(training))
+    return {**loop, "new_version": digest if is_new else None}
 
 
 def _restarts(service: TrainingService, earlier: Loop | None, now: float) -> int:

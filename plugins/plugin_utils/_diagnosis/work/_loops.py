@@ -45,9 +45,16 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             entry = service["declared"]["entry"]
             name, words = entry["name"], ["tail", "-n", "40", records.log_file(entry)]
         first = _findings.command_on_node(words, "reads")
-        for cause, text, obstacle in _problems(node, service, loop):
+        for cause, text, obstacle, names in _problems(node, service, loop):
             finding = _findings.make(cause, node.name, [f"{name} {text}", *service["last_lines"]], first=first)
-            yield _findings.with_obstacle(finding, obstacle) if obstacle else finding
+            finding = _findings.with_obstacle(finding, obstacle, names) if obstacle else finding
+            if service["declared"] and obstacle in ("training_failed", "training_rejected"):
+                state = service["declared"]["state"]
+                for hint in _runner.export_hints(
+                    state["rejection"] or state["error"], node.view.context.has_edited_loop
+                ):
+                    finding = _findings.with_hint(finding, hint)
+            yield finding
         if service["work"]:
             yield from _verdicts.find(node.name, service, service["work"], now)
             yield from _unsaved(node.name, service["work"], loop, now, _services.has_finished(service))
@@ -61,9 +68,17 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             yield _findings.make("MODEL_UNSAVED.lost", node.name, evidence)
 
 
-def check_declarations(view: ClusterView) -> t.Iterable[Finding]:
-    """Report how the trainings differ from their entries. The plan has compared them."""
-    return view.context.trainings
+def check_declarations(view: ClusterView) -> t.Iterator[Finding]:
+    """Report the invalid entries, and how the trainings differ from the others. The plan has compared them."""
+    if errors := view.context.trainings.errors:
+        yield _findings.make("TRAINING_LOOP.invalid", None, errors)
+    yield from view.context.training_findings
+
+
+def during_run(finding: Finding, view: ClusterView) -> Finding:
+    """Return the finding without an alert, if it only asks for the run that is already at work."""
+    is_awaited = view.context.has_other_run and finding.get("obstacle") in ("training_due", "machine_is_named")
+    return {**finding, "severity": "medium"} if is_awaited else finding
 
 
 def with_warning(finding: Finding, view: ClusterView) -> Finding:
@@ -105,6 +120,8 @@ def _full_volume(node: NodeView, work: WorkFolder) -> t.Iterator[Finding]:
 def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterator[Problem]:
     now, work = node.observation["time"], service["work"]
     is_running = _services.is_running(service)
+    if work and not is_running and node.view.context.trainings.continue_loop(node.name, work):
+        return
     has_played = work is not None and is_recent(work["game_at"], now)
     is_in_use = is_running or is_recent(loop["ran_at"], now) or has_played
     state = _state(node, service, loop)
@@ -117,6 +134,9 @@ def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterato
         yield Problem("TRAINING_LOOP.stalled", "holds no GPU memory", "loop_without_gpu")
     if service["declared"] and is_running:
         yield from _runner.rejection(service["declared"])
+    if service["declared"] and is_recent(loop["proven_at"], now):
+        commit = service["declared"]["entry"]["version"]["commit"][:7]
+        yield Problem("TRAINING_UPDATED", f"has finished an iteration with its new version, on the commit {commit}")
     if is_in_use and is_recent(loop["reset_at"], now):
         text = f"has started again, and has gone back from iteration {loop['reset_from']} to {loop['finished']}"
         yield Problem("TRAINING_LOOP.ended", text)
@@ -125,7 +145,7 @@ def _problems(node: NodeView, service: TrainingService, loop: Loop) -> t.Iterato
 def _state(node: NodeView, service: TrainingService, loop: Loop) -> Problem | None:
     """Return why a loop stands still or has ended."""
     now, declared = node.observation["time"], service["declared"]
-    if declared and (problem := _runner.problem(service, declared, node.name in node.view.context.only_trains)):
+    if declared and (problem := _runner.problem(node, service, declared)):
         return problem
     if _services.is_running(service):
         return _standstill(service, loop, now)

@@ -10,9 +10,12 @@ from ....module_utils._ringrift import layout
 from ....module_utils._training import records, runner
 from ....module_utils._training.records import FailureKind
 from ..._facts import _phases, _progress, _services
-from ..._findings._advice import ObstacleName
+from ..._findings._advice import Hint, ObstacleName
 from ..._findings._catalogue import Cause
+from .._view import NodeView
+from . import _free_machines
 
+EXPORT_FAILED = "export failed"
 # The code is not at fault for these, so their advice is about the machine.
 _OF_MACHINE: dict[FailureKind, ObstacleName] = {
     "hang": "training_hung",
@@ -28,17 +31,25 @@ class Problem(t.NamedTuple):
     # The rest of a sentence about the loop.
     text: str
     obstacle: ObstacleName | None = None
+    # The values for the placeholders in the obstacle's remedy.
+    names: t.Mapping[str, str] = {}
 
 
-def problem(service: TrainingService, declared: DeclaredTraining, only_trains: bool) -> Problem | None:
-    """Return what the runner reports, if anything. `only_trains` means that its machine has no orchestrator."""
-    state, phase = declared["state"], _phases.of(service)
+def problem(node: NodeView, service: TrainingService, declared: DeclaredTraining) -> Problem | None:
+    """Return what the runner reports, if anything. A training without a valid entry has no record."""
+    record = node.view.context.trainings.on(node.name)
+    state, phase = declared["state"], record["phase"] if record else _phases.of(service)
     if declared["write_error"]:
         text = f"can't write its state or its log: {declared['write_error']}"
         return Problem("TRAINING_LOOP.stalled", text, "training_cannot_write")
     match phase:
         case "finished":
-            return _finished(service, declared, only_trains)
+            return _finished(node, service, declared)
+        case "stopped" if record and _phases.of(service) == "finished":
+            text = (
+                f"has ended after iteration {declared['entry']['iterations']}, and its entry now has {record['target']}"
+            )
+            return Problem("TRAINING_LOOP.stopped", text, "training_due")
         case "stopped":
             return _stopped(declared)
         case "failed":
@@ -54,7 +65,7 @@ def problem(service: TrainingService, declared: DeclaredTraining, only_trains: b
     return None
 
 
-def _finished(service: TrainingService, declared: DeclaredTraining, only_trains: bool) -> Problem | None:
+def _finished(node: NodeView, service: TrainingService, declared: DeclaredTraining) -> Problem | None:
     """Announce the end once the last set is saved. The operator may then destroy the only other copy."""
     work = service["work"]
     if work is None or not work["is_saved"]:
@@ -62,8 +73,13 @@ def _finished(service: TrainingService, declared: DeclaredTraining, only_trains:
     text = f"has finished its {declared['entry']['iterations']} iterations"
     if result := _progress.describe_results(_progress.results(work["finished"], work["summary"])):
         text += f" ({result})"
-    text += f". Its network is saved as {work['saved_set']}/{layout.BEST_NETWORK}"
-    return Problem("TRAINING_LOOP.finished", text, "machine_is_free" if only_trains else "gpu_is_free")
+    # The chat changes no character of a code span.
+    text += f". Its network is saved as `{work['saved_set']}/{layout.BEST_NETWORK}`"
+    if node.name not in node.view.context.only_trains:
+        return Problem("TRAINING_LOOP.finished", text, "gpu_is_free")
+    if reason := _free_machines.why_needed(node.view, node.name):
+        return Problem("TRAINING_LOOP.finished", text, "training_is_over", {"reason": reason})
+    return Problem("TRAINING_LOOP.finished", text, "machine_is_free")
 
 
 def _stopped(declared: DeclaredTraining) -> Problem:
@@ -75,10 +91,17 @@ def _stopped(declared: DeclaredTraining) -> Problem:
     return Problem("TRAINING_LOOP.stopped", "is stopped, because it has no runner", "training_due")
 
 
+def export_hints(error: str, has_edited_loop: bool) -> list[Hint]:
+    """Return what to add to the advice, if the loop's quoted log shows that its export has failed."""
+    if EXPORT_FAILED not in error.lower():
+        return []
+    return ["export_fails", "loop_is_edited"] if has_edited_loop else ["export_fails"]
+
+
 def rejection(declared: DeclaredTraining) -> t.Iterator[Problem]:
     """Report a training that runs another version than its entry's."""
     state, version = declared["state"], declared["entry"]["version"]
-    if state["version"] and state["rejected"] == version:
+    if state["version"] and _services.is_rejected(declared):
         kept = f"keeps the commit {state['version']['commit'][:7]} and the options that have worked"
         text = f"{kept}. With its entry and {version['commit'][:7]}, {state['rejection']}"
-        yield Problem("TRAINING_LOOP.differs", text, "training_rejected")
+        yield Problem("TRAINING_LOOP.rejected", text, "training_rejected")

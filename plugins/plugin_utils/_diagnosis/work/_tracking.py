@@ -13,7 +13,7 @@ from .._view import ClusterView
 from ..node import _crashes, _gpus
 from . import (
     _abandoned,
-    _idle_trainers,
+    _free_machines,
     _jobs,
     _leaders_list,
     _loop_history,
@@ -43,6 +43,7 @@ def with_activity(view: ClusterView) -> ClusterView:
         **view.activity,
         "import_errors": _import_errors(view),
         "checkouts": _checkouts(view),
+        "addresses": _free_machines.addresses(view),
         "proven_commits": _proven_commits(view),
         "loops": _loop_history.updated(view),
         "leaders_list": _leaders_list.updated(view, work),
@@ -51,7 +52,7 @@ def with_activity(view: ClusterView) -> ClusterView:
         "disabled_work": {name: disabled_work(host) for name, host in view.cluster["hosts"].items()},
         "abandonments": _abandoned.updated(view, work),
         "unserved": _requests.periods(view, work),
-        "idle": _idle_trainers.with_periods(view, work, _jobs.idle_periods(view, work)),
+        "idle": _free_machines.with_periods(view, work, _jobs.idle_periods(view, work)),
         "worked_at": _jobs.last_work(view, work),
         "unused": _jobs.unused_periods(view, work),
         "retried": _results.retried_items(view, work),

@@ -11,7 +11,7 @@ from ..._records._types import Report
 from ..._report import _console, _headline, _history, _snapshot, _symptoms
 from ..._report.record import _durations, _hours
 from ..._report.record._record import Check
-from . import _daily, _markup, _problem_text
+from . import _daily, _events, _markup, _problem_text
 from ._problem_text import Block
 from ._terminal import Terminal
 
@@ -57,16 +57,17 @@ class Message(t.NamedTuple):
                 break
         return text, [key for key in new if key in described]
 
-    def good_news(self, told_at: float) -> list[str]:
-        """Return a line for each declared training that has finished since the last message. That is no problem."""
-        lines = []
-        for finding in self.report["after"]["findings"] if self.report else ():
-            record = self.report["history"]["findings"].get(_history.key(finding)) if self.report else None
+    def events(self, told_at: float) -> list[str]:
+        """Return a text for each event since the last message. An event gets one message, and opens no alert."""
+        if self.report is None:
+            return []
+        texts = []
+        for finding in self.report["after"]["findings"]:
+            record = self.report["history"]["findings"].get(_history.key(finding))
             is_new = record and (epoch_seconds(record.get("since", "")) or 0.0) > told_at
-            if finding.get("obstacle") in ("gpu_is_free", "machine_is_free") and is_new:
-                text = f"🟢 {finding['node']}: {finding['evidence'][0]}\n{finding['remedy']}"
-                lines.append("\n".join(_markup.prose(line, 2 * LINE_LENGTH) for line in text.split("\n")))
-        return lines
+            if is_new and (text := _events.describe(finding, self.report, self.terminal)):
+                texts.append(text)
+        return texts
 
     def with_daily(self, news: str, open_alerts: t.Sequence[str], new: t.Sequence[str], notes: t.Sequence[str]) -> str:
         """Return the daily message, after any news. `open_alerts` are those of earlier messages."""

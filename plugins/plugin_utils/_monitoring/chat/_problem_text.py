@@ -14,7 +14,7 @@ from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import CATALOGUE, CAUSES, Trait
 from ..._findings._work import OUTCOME_OF
 from ..._records._types import Report, ReportedFinding
-from ..._report import _advice, _causes, _headline, _history, _report, _request, _resolution, _symptoms
+from ..._report import _advice, _causes, _headline, _history, _report, _resolution, _symptoms
 from ..._report._report import FindingGroup
 from ..._report._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from ..._report.record import _checks, _hours
@@ -92,14 +92,19 @@ def blocks(
     """Return a block for each cause of these new problems, the most severe first. `when` says since when keys exist."""
     snapshot = report["after"]
     findings, causes = _checks.findings_by_key(snapshot), _symptoms.severe_causes_of_symptoms(snapshot)
+    result = []
     if NO_NODE_REACHED in keys:
         (sentence,) = _headline.cluster_lines(snapshot)
         group = _report.group_findings(map(_masked, findings[NO_NODE_REACHED]), {})[0]
-        title = _markup.prose(f"🔴 {_capitalized(when(keys))}: {sentence} ({NO_NODE_REACHED})", TITLE_LENGTH)
-        return [Block(list(keys), title, _causes.evidence_of(group), _advice_lines(group, report, terminal))]
+        title = _markup.prose(
+            f"🔴 {_capitalized(when([NO_NODE_REACHED]))}: {sentence} ({NO_NODE_REACHED})", TITLE_LENGTH
+        )
+        result.append(
+            Block([NO_NODE_REACHED], title, _causes.evidence_of(group), _advice_lines(group, report, terminal))
+        )
+        keys = [key for key in keys if key != NO_NODE_REACHED]
     roots = dict.fromkeys(root for key in keys for root in causes.get(key, [key]))
     key_of = {_history.key(finding): key for key in roots for finding in findings[key]}
-    result = []
     for group in _report.group_findings([_masked(item) for key in roots for item in findings[key]], snapshot["nodes"]):
         nodes = [name for name in group["nodes"] if name != _report.CLUSTER]
         own = [key_of[f"{group['cause_name']} {name}".rstrip()] for name in nodes or [""]]
@@ -134,7 +139,7 @@ def _masked(finding: ReportedFinding) -> ReportedFinding:
 def _advice_lines(group: FindingGroup, report: Report, terminal: Terminal | None) -> list[str]:
     """Return the remedy that the terminal prints, and a command that changes nothing."""
     first = _advice.command_for(group, report)
-    remedy = _markup.prose(_request.respelled(group["remedy"], report["run"].get("playbook_folder")), ADVICE_LENGTH)
+    remedy = _markup.prose(_advice.spelled_for_run(group["remedy"], report["run"]), ADVICE_LENGTH)
     command, is_own = first.previewed(), group["first"] != _catalogue.DIAGNOSE
     is_usable = _markup.can_show_verbatim(group["first"]) and len(group["first"]) <= COMMAND_LENGTH
     if command.changes_something or not is_usable:

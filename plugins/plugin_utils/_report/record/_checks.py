@@ -56,10 +56,11 @@ def findings_by_key(snapshot: ClusterSnapshot) -> dict[str, list[ReportedFinding
     """Return the severe and medium findings that are not muted, by the key of their problem."""
     findings = [item for item in snapshot["findings"] if item["severity"] in (*SEVERE, "medium")]
     findings = [item for item in findings if not item.get("muted")]
-    if _snapshot.checked_none(snapshot):
+    if _snapshot.is_cut_off(snapshot):
         # It is far more likely that this machine has a problem than that all nodes have.
-        lost = {_history.key(item): [item] for item in findings if item["cause_name"] == "TRAINING_LOOP.lost"}
-        return {NO_NODE_REACHED: [item for item in snapshot["findings"] if item["severity"] == "critical"], **lost}
+        of_trainings = {_history.key(item): [item] for item in findings if item["code"] == "TRAINING_LOOP"}
+        critical = [item for item in snapshot["findings"] if item["severity"] == "critical"]
+        return {NO_NODE_REACHED: critical, **of_trainings}
     by_key: dict[str, list[ReportedFinding]] = {}
     for finding in findings:
         is_lost = finding["code"] == "QUORUM_AT_RISK" and _snapshot.quorum_status(snapshot) == "failed"

@@ -13,6 +13,7 @@ from ..._diagnosis import _activity, _cluster_state, _mac_commands
 from ..._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
 from ..._diagnosis.node import _gpus, _vitals
 from ..._facts import _facts, _failure_detector, _status, _trainers
+from ..._facts._training_record import Trainings
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import RunSetup
@@ -25,9 +26,24 @@ from . import _probe_plan
 ALL_CONNECTED = "All nodes are connected. Only `diagnose` checks whether they work."
 
 
-def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, ObserveResult]) -> ClusterSnapshot:
-    """Return the state of all members."""
-    observations, members = _inputs.observations(observed), setup["expected"]
+class Context(t.NamedTuple):
+    """What the controller knows besides the samples."""
+
+    has_cluster: bool = True
+    trainings: Trainings = Trainings()
+    # Why the scheduled check can't run, if a training depends on it.
+    schedule_faults: t.Sequence[str] = ()
+
+
+_CLUSTER = Context()
+
+
+def snapshot(
+    cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, ObserveResult], context: Context = _CLUSTER
+) -> ClusterSnapshot:
+    """Return the state of all members. A Mac only matters to a cluster."""
+    observations, has_cluster = _inputs.observations(observed), context.has_cluster
+    members = [name for name in setup["expected"] if has_cluster or _providers.is_managed(cluster["hosts"][name])]
     views = {**_probe_plan.views_outside(setup, observed, []), **_inputs.views(observed)}
     queried = {*observations, *(name for observation in observations.values() for name in observation["others"])}
     unresponsive = {name for name in queried if not ((view := views.get(name)) and view["answers"])}
@@ -35,7 +51,6 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
     views = {name: view and _with_recent_heartbeats(view, unresponsive) for name, view in views.items()}
     views, state = _cluster_state.views_and_state(_without_leader_gaps(views), None, members, setup["voters"], stopped)
     statuses = _status.node_statuses(state, observations, views)
-    has_cluster = _trainers.has_cluster(cluster, observations, setup["settings"])
     state = state if has_cluster else _cluster_state.without_cluster(state)
     nodes: dict[str, NodeDiagnosis] = {}
     for name in members:
@@ -44,10 +59,10 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
         node.update({"voter": name in setup["voters"], "acts_as_leader": reported["role"] == "leader"})
         if name in setup["in_maintenance"] or (observation and observation["maintenance"]):
             node["findings"].append("MAINTENANCE")
-        elif observation and _only_trains(name, observation, setup):
+        elif not has_cluster or (observation and _only_trains(name, observation, setup)):
             node["findings"].append("ONLY_TRAINS")
         if observation:
-            node["vitals"] = _vitals.of(observation)
+            node["vitals"] = _vitals.of(observation, context.trainings.on(name))
         elif reported["answers"]:
             node["responds"] = True
         is_checked = observation and "services" not in observation["errors"]
@@ -64,13 +79,14 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
         "problems": [],
         "healthy": False,
         "has_cluster": has_cluster,
+        "trainings": list(context.trainings.records),
         "nodes": nodes,
     }
     return _report.snapshot_of(diagnosis)
 
 
 def _only_trains(name: str, observation: Observation, setup: RunSetup) -> bool:
-    is_trainer = _trainers.has_or_had_training(name, observation, setup["settings"])
+    is_trainer = _trainers.is_trainer(name, observation, setup["settings"])
     return is_trainer and not _facts.has_started(observation) and name not in setup["voters"]
 
 
@@ -98,18 +114,24 @@ def lines(
     earlier: object = None,
     waiting: t.Iterable[str] = (),
     tailscale: tuple[str, str] | None = None,
+    context: Context = _CLUSTER,
 ) -> list[str]:
     """Return the table, the last day and the verdict.
 
     `earlier` is the content of the newest `report.json`. `waiting` has the Mac whose agent runs the start check.
     `tailscale` has the problem of the controller's Tailscale, and its remedy.
     """
-    state = snapshot(cluster, setup, observed)
+    state = snapshot(cluster, setup, observed, context)
     problems, leader = _headline.cluster_lines(state), state["leader"]
     problems += [_mac_commands.describe_waiting(name, leader) for name in waiting if leader and leader != name]
     verdict = [ALL_CONNECTED] if _snapshot.has_cluster(state) else []
     if not _snapshot.has_cluster(state):
-        problems += [f"{name} does not respond." for name, check in observed.items() if check.get("unreachable")]
+        missed = (name for name, check in observed.items() if not check.get("observation"))
+        problems += [
+            f"{name} can't be checked: {_inputs.observation_failure(observed[name]).message}" for name in missed
+        ]
+    problems += [f"{error}." for error in context.trainings.errors]
+    problems += [f"The scheduled check can't run: {fault}." for fault in context.schedule_faults]
     if problems:
         verdict = [*problems, f"`{_catalogue.DIAGNOSE}` finds the causes."]
     if tailscale:

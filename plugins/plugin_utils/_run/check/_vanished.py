@@ -12,6 +12,7 @@ from ....module_utils._cluster.view import View, quorum_size
 from ....module_utils._observation.schema import TailscaleStatus
 from ..._base._host import Host
 from ..._base._request import Request
+from ..._records._run_types import RunSetup
 
 # Within this time, the kernel repeats a lost packet twice.
 CONNECT_SECONDS = 5
@@ -41,6 +42,13 @@ def _online_addresses(tailscale: TailscaleStatus | None) -> dict[str, bool]:
         return {}
     peers = tailscale["peers"]
     return {text: peer["last_seen"] is None and not peer["expired"] for peer in peers for text in peer["addresses"]}
+
+
+def to_try_before_retiring(setup: RunSetup, request: Request, managed: t.Container[str]) -> list[str]:
+    """Return the machines in `p2p_gone` that SSH tries once more. One that trains may live without any heartbeat."""
+    named = {entry["node"] for entry in (setup["settings"]["p2p_trainings"] or {}).values()}
+    gone = (name for name in request.for_members.gone if name in managed)
+    return [name for name in gone if not setup["voters"] or name in named or name in setup["activity"]["loops"]]
 
 
 def has_stopped_heartbeats(name: str, views: t.Iterable[View], max_age: float) -> bool:

@@ -24,7 +24,7 @@ from ..._hosts_file._types import Cluster
 from ..._records._run_types import MacStart
 from ..request import _controller
 from ..request._controller import Code, Controller, LocalLeader
-from . import _agent_prefix, _agent_setup, _local_agents, _local_logs, _local_mac, _mac_code
+from . import _agent_prefix, _agent_setup, _clone, _local_agents, _local_logs, _local_mac, _mac_code
 from ._local_agents import Agent
 
 LABEL = "com.ringrift.p2p"
@@ -41,7 +41,7 @@ def read_controller(
     controller = _controller.read_tokens(filter(None, (agent.token_file for agent in agents)))
     if any(map(_facts.has_started, observations.values())) and not (is_setup and not agents):
         return controller
-    folder = os.path.realpath(cluster["source"]).removesuffix(f"/{layout.HOSTS_FILE}")
+    folder = folder_of(cluster)
     controller = controller._replace(code=_read_code(folder))
     name = cluster["preferred_leader"] or ""
     if name in cluster["hosts"] and _mac_commands.is_mac(name, cluster):
@@ -51,6 +51,11 @@ def read_controller(
     return controller
 
 
+def folder_of(cluster: Cluster) -> str:
+    """Return the folder `ai-service` of the operator's clone, if the hosts file is in one."""
+    return os.path.realpath(cluster["source"]).removesuffix(f"/{layout.HOSTS_FILE}")
+
+
 def _read_code(folder: str) -> Code | None:
     """Return the code of the checkout that holds the hosts file, if one does."""
     if not os.path.isfile(f"{folder}/{layout.SCRIPT}"):
@@ -58,11 +63,10 @@ def _read_code(folder: str) -> Code | None:
     try:
         commit, top = _local_mac.git(folder, "rev-parse", "HEAD", "--show-toplevel").splitlines()
         url = _local_mac.git(folder, "config", "--get", "remote.origin.url")
-        is_pushed = _local_mac.git(folder, "for-each-ref", "--count=1", "--contains", commit, "refs/remotes/origin")
+        problem = _clone.why_not_pushed(folder, commit)
         origin = describe_origin(url, os.path.relpath(folder, top), _required_python(folder))
     except OSError, ValueError:
         return None
-    problem = None if is_pushed else f"the commit {commit[:7]} of {top} is not pushed"
     features = _features.TODAY if os.path.isfile(f"{folder}/{layout.ACCESS_POLICY}") else _features.EARLIER
     return Code(origin, commit, features, problem)
 

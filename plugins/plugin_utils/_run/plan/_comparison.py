@@ -44,8 +44,13 @@ def diagnose(
         unfiltered={name: _pending.missing_firewall(node) for name, node in nodes.items()},
         maintenance=survey.in_maintenance,
         not_installed={name: decision.finding for name, decision in desired.not_installed.items()},
-        only_trains=[name for name, decision in desired.not_installed.items() if decision.only_trains],
-        trainings=trainings,
+        only_trains=[
+            name for name, decision in desired.not_installed.items() if decision.finding["code"] == "ONLY_TRAINS"
+        ],
+        trainings=survey.roster.summary,
+        training_findings=trainings,
+        has_edited_loop=inputs.has_edited_loop,
+        has_other_run=inputs.has_other_run,
         has_cluster=survey.has_cluster,
         awaits_peers=desired.awaits_peers,
         older_hosts_file=survey.older_file,

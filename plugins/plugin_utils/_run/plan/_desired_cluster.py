@@ -29,22 +29,22 @@ class DesiredCluster(t.NamedTuple):
 
     plan: ClusterPlan
     # The managed node that has yet to take over, as the preferred leader or from another leader.
-    successor: str | None
-    voter_change: _voter_change.VoterChange | None
+    successor: str | None = None
+    voter_change: _voter_change.VoterChange | None = None
     # The corrections to the hosts file, and findings for those that have to be made by hand.
-    edits: _hosts_edit.Edits
-    manual_edits: list[Finding]
-    nodes: dict[str, DesiredNode]
+    edits: _hosts_edit.Edits = {}
+    manual_edits: list[Finding] = []
+    nodes: dict[str, DesiredNode] = {}
     # See `_desired_nodes.DesiredNodes`.
-    refused: dict[str, list[str]]
-    not_installed: dict[str, _installation.Decision]
+    refused: dict[str, list[str]] = {}
+    not_installed: dict[str, _installation.Decision] = {}
     # The unprotected nodes that only a restart can protect.
-    protected_by_restart: t.Collection[str]
+    protected_by_restart: t.Collection[str] = ()
     # See `_installation.awaits_peers`.
-    awaits_peers: bool
+    awaits_peers: bool = False
     # The tokens that the operator has set, and the file on the controller that has the cluster's.
-    tokens: t.Mapping[str, str]
-    token_file: str | None
+    tokens: t.Mapping[str, str] = {}
+    token_file: str | None = None
 
 
 def desired_cluster(survey: Survey, settings_of: SettingsReader, reserved: t.Container[str]) -> DesiredCluster:
@@ -75,7 +75,6 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, reserved: t.Con
         functools.partial(_code_change, survey),
         inputs.controller.tokens.get(token_file or "", ""),
         reserved,
-        survey.has_cluster,
     )
     errors = [*survey.errors, *desired.errors, *_installation.unused_revision(survey)]
     if errors:

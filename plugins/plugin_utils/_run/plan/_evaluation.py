@@ -22,6 +22,7 @@ from . import (
     _protect,
     _run_plan,
     _update_check,
+    _without_cluster,
     _work_limits,
 )
 from ._desired_cluster import DesiredCluster, desired_cluster
@@ -42,6 +43,8 @@ def evaluate(
     settings_of: SettingsReader,
 ) -> RunPlan:
     """Return the run plan. `text` is the content of the hosts file, and `source` its path. Raises RunError."""
+    if not inputs.has_cluster:
+        return _without_cluster.evaluate(survey(text, source, settings, scope, inputs), settings_of)
     selected = inputs.selected
     if selected is None and _tags.RepairSelection(settings.get("p2p_tags")).is_partial:
         unfiltered = survey(text, source, {**settings, "p2p_tags": None}, scope, inputs)
@@ -73,7 +76,7 @@ def evaluate(
     if inputs.only_moves_leader:
         # The request is only about the Mac, so the command that repeats it must not restart the nodes.
         actual["selected"] = []
-    return refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
+    return _run_plan.refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
 
 
 def _selected_nodes(unfiltered: Survey, settings: Settings, settings_of: SettingsReader) -> list[str]:
@@ -139,10 +142,20 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, unrestarted: frozenset
         refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
     if desired.awaits_peers:
         run_plan["unsolvable_problems"] = ["Too few nodes have RingRift to form a cluster"]
+    if _restarts_only_trainers(facts, desired):
+        refusals.append(f"{_text.compact_names(facts.scope)} only trains, and has no orchestrator to restart.")
+        advice = "This starts a training there again, if it has stopped or failed"
+        run_plan["required_step"] = required_step(advice, _catalogue.STABILIZE.limited_to(*facts.request.nodes))
     run_plan, obstacles = _founding.applied(run_plan, facts, desired)
     # What a new cluster lacks also explains why no leader can be chosen.
     refusals = obstacles or refusals
-    return refused(run_plan, refusals) if refusals else run_plan
+    return _run_plan.refused(run_plan, refusals) if refusals else run_plan
+
+
+def _restarts_only_trainers(facts: Survey, desired: DesiredCluster) -> bool:
+    """Return whether a restart has no other nodes than machines without an orchestrator."""
+    trainers = {name for name, decision in desired.not_installed.items() if decision.only_trains}
+    return facts.traits.restarts and not facts.inputs.final and bool(facts.scope) and trainers.issuperset(facts.scope)
 
 
 def _step_for_voters(
@@ -174,10 +187,3 @@ def _step_after_refusal(facts: Survey, desired: DesiredCluster, chosen: _chosen_
         f"Keep {leaders} as the leader, or repeat the run with another one. This command shows the state of each node",
         _catalogue.DIAGNOSE,
     )
-
-
-def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
-    """Return the run plan without work, and with the reasons for that as its first problems."""
-    before = run_plan["before"]
-    problems = list(dict.fromkeys([*refusals, *before["problems"]]))
-    return {**_run_plan.without_work({**run_plan, "before": {**before, "problems": problems}}), "refusals": refusals}

@@ -23,7 +23,7 @@ def is_due(survey: Survey, desired: DesiredCluster) -> bool:
     """Return whether the run has a new cluster before it. A node that had a checkout may only lack its volume."""
     has_lost = any(item.finding["cause_name"] in _installation.LOST for item in desired.not_installed.values())
     is_request = (survey.traits.installs or survey.traits.only_diagnoses) and not survey.inputs.only_macs
-    return is_request and survey.has_cluster and survey.is_new_cluster and not has_lost
+    return is_request and survey.is_new_cluster and not has_lost
 
 
 def applied(run_plan: RunPlan, survey: Survey, desired: DesiredCluster) -> tuple[RunPlan, list[str]]:
@@ -121,8 +121,7 @@ def _of_leader(survey: Survey, leader: str | None) -> list[tuple[str, str]]:
     """Return why the new cluster would have no leader that its nodes keep following."""
     cluster, mac = survey.cluster, survey.inputs.controller.leader
     if leader is None or leader not in survey.members:
-        otherwise = "" if survey.voters else ", or declare a training for every machine"
-        return [("the hosts file", f"it names no member as its preferred_leader. Add one{otherwise}")]
+        return [("the hosts file", "it names no member as its preferred_leader. Add one")]
     problems = [] if leader in survey.voters else [("the hosts file", f"p2p_voters lacks the leader. Add {leader}")]
     managed = [name for name in survey.voters if _providers.is_managed(cluster["hosts"][name])]
     excluded = [name for name in managed if name not in survey.scope or name in survey.in_maintenance]

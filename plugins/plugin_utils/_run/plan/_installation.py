@@ -106,8 +106,6 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
         return Decision(
             _findings.make(cause, name, [result["msg"] if "cause" in result else _changes.failure_reason(result)])
         )
-    if not survey.has_cluster:
-        return Decision(_findings.make("ONLY_TRAINS", name, ["the hosts file has no leader"]), only_trains=settings)
     if machine and (reason := _why_it_only_trains(name, survey)):
         return Decision(_findings.make("ONLY_TRAINS", name, [reason]), only_trains=settings)
     evidence = [f"no orchestrator was found at {settings['path']}"]
@@ -136,7 +134,7 @@ def decide(survey: Survey, name: str, settings: NodeSettings) -> Decision:
 def _why_it_only_trains(name: str, survey: Survey) -> str | None:
     """Return why an orchestrator would get no work on an empty machine, if a training is to use it instead."""
     observation, host = survey.observations[name], survey.cluster["hosts"][name]
-    is_trainer = _trainers.has_or_had_training(name, observation, survey.settings)
+    is_trainer = _trainers.is_trainer(name, observation, survey.settings)
     if name in survey.voters or observation["written"]["generation"] or not is_trainer:
         return None
     code = cluster_code(survey)

@@ -11,7 +11,7 @@ from ..._base._request import Request
 from ..._hosts_file import _values
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import RunPlan
-from . import _evaluation
+from . import _run_plan
 
 
 def without_second_leaders(run_plan: RunPlan, request: Request) -> RunPlan:
@@ -27,7 +27,7 @@ def without_second_leaders(run_plan: RunPlan, request: Request) -> RunPlan:
     refusals = [
         f"{name} still needs the collection: {run_plan['refused'][name][0]}. {edit}" for name, edit in edits.items()
     ]
-    return _evaluation.refused({**run_plan, "required_step": step_before_repeat(advice)}, refusals)
+    return _run_plan.refused({**run_plan, "required_step": step_before_repeat(advice)}, refusals)
 
 
 def not_contacted(cluster: Cluster, scope: t.Container[str]) -> dict[str, str]:

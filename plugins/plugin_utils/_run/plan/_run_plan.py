@@ -18,6 +18,7 @@ from ..._diagnosis._types import Diagnosis, no_work, summarize
 from ..._facts import _facts, _failure_detector, _status, _version_text, _work_switches
 from ..._findings._catalogue import Trait
 from ..._records._run_types import (
+    DescriptionPart,
     HostsFilePart,
     JobsPart,
     MacHandover,
@@ -87,10 +88,6 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
     node_work.update((name, _node_work.with_staged_files(node_work[name])) for name in jobs["later"])
     restores_leader = all(work["back"] is None or work["back"]["leader_agreed"] for work in node_work.values())
     firewalls = {name: node.generation["generation"] for name, node in nodes.items() if node.has_firewall}
-    hosts = {
-        name: t.cast(HostSummary, {key: cluster["hosts"][name].get(key) for key in HostSummary.__annotations__})
-        for name in survey.members
-    }
     run_plan: RunPlan = {
         **_optional_part(survey, desired, chosen),
         **leadership,
@@ -98,12 +95,10 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         **_work_part(survey, desired, chosen, jobs["later"]),
         **jobs,
         **file_changes,
+        **description(survey, desired),
         "planned_voters": _work_limits.planned_voters(survey, desired, chosen.diagnosis),
         "first_leader": _work_limits.first_leader(survey, desired),
         "before": summarize(chosen.diagnosis),
-        "digest": cluster["digest"],
-        "cluster": {"hosts": hosts, "voters": cluster["voters"]},
-        "plan": {"relays": {"assignments": desired.plan["relays"]["assignments"]}},
         "is_degraded": not (state["quorum"]["ok"] and state["leader_agreed"]),
         "act": bool(chosen.work.touched or any(file_changes.values())),
         "has_quorum": survey.has_quorum,
@@ -117,6 +112,20 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         run_plan["branch"] = branch
     run_plan = _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
     return _with_deferred_leader(_with_mac_handover(run_plan, survey, chosen), survey)
+
+
+def description(survey: Survey, desired: DesiredCluster) -> DescriptionPart:
+    """Return what the report shows of the hosts file and the relays."""
+    cluster = survey.cluster
+    hosts = {
+        name: t.cast(HostSummary, {key: cluster["hosts"][name].get(key) for key in HostSummary.__annotations__})
+        for name in survey.members
+    }
+    return {
+        "digest": cluster["digest"],
+        "cluster": {"hosts": hosts, "voters": cluster["voters"]},
+        "plan": {"relays": {"assignments": desired.plan["relays"]["assignments"]}},
+    }
 
 
 def _requested_updates(chosen: ChosenWork) -> dict[str, CodeUpdate]:
@@ -409,6 +418,13 @@ def without_work(run_plan: RunPlan) -> RunPlan:
     return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "model_fetch": None, "act": False}
 
 
+def refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
+    """Return the run plan without work, and with the reasons for that as its first problems."""
+    before = run_plan["before"]
+    problems = list(dict.fromkeys([*refusals, *before["problems"]]))
+    return {**without_work({**run_plan, "before": {**before, "problems": problems}}), "refusals": refusals}
+
+
 def before_second_pass(run_plan: RunPlan) -> RunPlan:
     """Return the run plan of a new cluster's first pass, which only corrects the hosts file for the leader."""
     edits: HostsFilePart = {**_no_file_changes(), "edits": run_plan["edits"], "misspelt": run_plan["misspelt"]}
@@ -423,7 +439,10 @@ def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[s
 
 
 def failed_run_plan(
-    expected: t.Sequence[str], voters: t.Sequence[str], observed: t.Mapping[str, ObserveResult]
+    expected: t.Sequence[str],
+    voters: t.Sequence[str],
+    observed: t.Mapping[str, ObserveResult],
+    has_cluster: bool = True,
 ) -> RunPlan:
     """Return the run plan for a failed evaluation. It has no work, only the state of the nodes for the report."""
     views = _inputs.views(observed)
@@ -433,8 +452,10 @@ def failed_run_plan(
     alive = {*state["quorum"]["alive_ids"], *responding}
     state["quorum"].update({"alive": len(alive), "ok": len(alive) >= state["quorum"]["majority"]})
     statuses = _status.node_statuses(state, {}, views)
+    state = state if has_cluster else _cluster_state.without_cluster(state)
     diagnosis: Diagnosis = {
         "evaluated": False,
+        "has_cluster": has_cluster,
         "findings": [],
         "state": state,
         "quorum_status": _status.quorum_status(state, _status.spare_voters(state, voters, statuses)),
@@ -445,6 +466,11 @@ def failed_run_plan(
             name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": []} for name in expected
         },
     }
+    return empty(diagnosis)
+
+
+def empty(diagnosis: Diagnosis) -> RunPlan:
+    """Return a run plan that has only a diagnosis."""
     return {
         **OptionalPart(),
         **empty_record(RequiredPart),

@@ -20,18 +20,21 @@ from ..._diagnosis._controller_tailscale import ControllerTailscale
 from ..._diagnosis._leader_log import LocalLog
 from ..._diagnosis.cluster import _hosts_file
 from ..._diagnosis.node import _gone_machines, _skipped_nodes
-from ..._facts import _facts, _failure_detector, _features, _trainers, _version_text
+from ..._facts import _facts, _failure_detector, _features, _silence, _version_text
 from ..._facts._version_text import VersionText
+from ..._findings import _catalogue
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings, _spelling
 from ..._hosts_file._hosts_edit import Edits
 from ..._hosts_file._types import Cluster
 from ..._records._run_types import HostsFilePart
+from ..._records._types import TrainingChange
 from ..._topology import _tailscale_addresses, _tailscale_only
 from ..request import _inputs, _pause, _tags
-from ..request._controller import Controller
+from ..request._controller import Controller, Revision
 from ..request._saved_trainings import SavedTrainings
 from . import _housekeeping, _leader_change
+from .roster._roster import Machines, Roster
 
 OLDER_FILE = "The nodes have a newer hosts file, whose edits this run would overwrite (HOSTS_FILE_OLDER)."
 
@@ -98,6 +101,17 @@ class EvaluationInputs(t.NamedTuple):
     trainings: SavedTrainings = SavedTrainings()
     # In a run's later checks, the nodes that its plan has reserved for trainings.
     reserved_nodes: t.Collection[str] | None = None
+    # Whether there is a cluster, which the run's first check decides.
+    has_cluster: bool = True
+    # Without a cluster: the commits that the run has chosen for trainings, and what resolves a name in a repository.
+    training_commits: t.Mapping[str, str] = {}
+    resolve_revision: t.Callable[[str, str], Revision] = lambda _repository, name: Revision(name)
+    # For a rollback without a cluster: what each earlier run has done to the trainings, by its ID.
+    training_runs: t.Mapping[str, t.Sequence[TrainingChange]] = {}
+    # The operator's clone has uncommitted changes to RingRift's training loop.
+    has_edited_loop: bool = False
+    # This is a check, and another run of the controller is at work.
+    has_other_run: bool = False
     # The ID of the run, and the time of this evaluation.
     run_id: str = ""
     now: float = 0.0
@@ -145,6 +159,7 @@ class Survey(t.NamedTuple):
     upgraded: list[str]
     # The leader's version text, if workers need it now or after the update.
     leaders_version: VersionText | None
+    roster: Roster
     # Why the whole run is refused, and the validation errors of `p2p_maintenance`.
     refusals: list[str]
     errors: list[str]
@@ -173,7 +188,7 @@ class Survey(t.NamedTuple):
     @property
     def has_cluster(self) -> bool:
         """Return False if the machines only train, so that they need no leader, voters, token or Tailscale."""
-        return _trainers.has_cluster(self.cluster, {**self.inputs.others, **self.observations}, self.settings)
+        return self.inputs.has_cluster
 
     @property
     def is_new_cluster(self) -> bool:
@@ -230,11 +245,15 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
 
     text, misspelt = _spelling.correct_file(text)
     unedited, gone = text, _inputs.remove_gone_hosts(text, source, inputs.request.gone)
-    still_alive = _gone_machines.still_alive(inputs.request.gone, observations, views)
+    still_alive = _gone_machines.still_alive(inputs.request.gone, {*observations, *inputs.others}, views)
     if still_alive:
         error = _inputs.RunError("\n".join(still_alive))
         window = _text.format_duration(settings["p2p_window"])
         error.advice = f"Shut the machine down first. If you have just done that, run this again in {window}"
+        if inputs.others.keys() & inputs.request.gone:
+            # It may have a training, and only a check can tell whether it is free.
+            error.advice = "A machine is only retired once it is destroyed. This shows whether it is free for that"
+            error.command = _catalogue.DIAGNOSE
         raise error
     text, cluster = gone.text, _inputs.read_cluster(gone.text, source, settings)
     requested = inputs.request.leader
@@ -245,7 +264,10 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     if new_leader:
         text = _inputs.set_preferred_leader(text, source, new_leader)
         cluster = _inputs.read_cluster(text, source, settings)
-    saved = inputs.saved
+    if not inputs.has_cluster:
+        # A Mac only matters to a cluster.
+        cluster["hosts"] = {name: host for name, host in cluster["hosts"].items() if _providers.is_managed(host)}
+    saved = inputs.saved if inputs.has_cluster else None
     older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
     # A Mac that returns after a failover has such a file, and its restart as the leader loses no edit.
     if older_file and requested == inputs.controller_mac and inputs.request.traits.restarts:
@@ -285,6 +307,10 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
     in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)
     unobserved = is_member.difference(observations, invalid, same_machine)
+    unreachable = {name: _inputs.observation_failure(item) for name, item in observed.items() if name in unobserved}
+    silent = _silence.silent_machines(cluster, unreachable, views, inputs.has_cluster, bool(inputs.tailscale.problem()))
+    named = inputs.request.nodes if inputs.request.traits.installs else ()
+    machines = Machines([name for name in members if name in managed], checked, silent, named)
     return Survey(
         settings=settings,
         inputs=inputs,
@@ -309,7 +335,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         reached=reached,
         changeable={name: item for name, item in reached.items() if name not in in_maintenance},
         invalid=invalid,
-        unreachable={name: _inputs.observation_failure(item) for name, item in observed.items() if name in unobserved},
+        unreachable=unreachable,
         report_only=report_only,
         in_maintenance=in_maintenance,
         working=_failure_detector.working_nodes(reported_state, observations),
@@ -320,6 +346,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         mac_move=_mac_move(inputs, cluster, observations, leaders) if may_move else None,
         upgraded=upgraded,
         leaders_version=_leaders_version(inputs, cluster, reached, leaders) if needs_version else None,
+        roster=Roster(settings, inputs.trainings, machines),
         refusals=refusals,
         errors=errors,
     )

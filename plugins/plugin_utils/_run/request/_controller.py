@@ -28,6 +28,13 @@ class Code(t.NamedTuple):
     problem: str | None = None
 
 
+class Revision(t.NamedTuple):
+    """The commit that a name stands for, and why no machine can get it. Either may be empty."""
+
+    commit: str
+    problem: str | None = None
+
+
 class LocalLeader(t.NamedTuple):
     """The preferred leader, if it is the Mac that is the controller."""
 

@@ -10,6 +10,7 @@ import typing as t
 from ....module_utils._cluster.view import View, epoch_seconds
 from ....module_utils._observation.schema import Observation
 from ..._base import _changes
+from ..._base._command import NO_COMMAND
 from ..._base._name_matching import NameMatcher
 from ..._base._settings import Settings
 from ..._base._task_results import ObserveResult, observation_of
@@ -27,6 +28,7 @@ class RunError(ValueError):
 
     # What the operator should do about it, if that is not obvious.
     advice = ""
+    command = NO_COMMAND
 
 
 # --- the hosts file ---
@@ -176,9 +178,16 @@ def _unreachable_since(
     }
 
 
+def had_orchestrator(report: EarlierReport | None) -> bool:
+    """Return whether the report shows a running orchestrator."""
+    after = report.get("after") if report else None
+    nodes = ((after.get("nodes") if after else None) or {}).values()
+    return any(node["connected"] or ("vitals" in node and node["vitals"]["running"]) for node in nodes)
+
+
 def silent_nodes(report: EarlierReport | None) -> list[str]:
     """Return the nodes that had neither SSH nor heartbeats when the report was written."""
-    return list(_unreachable_since(report, ("UNREACHABLE.silent ",)))
+    return list(_unreachable_since(report, ("UNREACHABLE.silent ", "MACHINE_SILENT ")))
 
 
 def long_unreachable(report: EarlierReport | None, now: float, lost_after: float) -> dict[str, str]:

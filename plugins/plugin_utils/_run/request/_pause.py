@@ -115,14 +115,15 @@ def summarize_change(
         if name not in pauses
     ]
     count, needed = f"{len(succeeded)} of {len(results)} voters", len(results) // 2 + 1
-    has_quorum = len(succeeded) >= needed
+    has_quorum = len(succeeded) >= needed or not results
     if state == "paused":
         reasons = "; by ".join(pause_reasons(None, {name: pauses[name] for name in succeeded}))
         message = (
             f"Runs are paused by {reasons}." if has_quorum else f"The pause is on {count} only, {needed} are needed."
         )
     else:
-        message = f"No pause is left on {count}." if has_quorum else f"Only {count} responded, {needed} are needed."
+        done = f"No pause is left on {count}." if results else "No node has a pause."
+        message = done if has_quorum else f"Only {count} responded, {needed} are needed."
         if pause_reasons(setting, {}):
             message += " p2p_paused is still set on the controller."
     if failures:

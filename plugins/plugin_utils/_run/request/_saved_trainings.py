@@ -8,6 +8,7 @@ import posixpath
 import typing as t
 from pathlib import Path
 
+from ....module_utils._node import training_services
 from ....module_utils._release.layout import BASE_SUFFIX
 from ....module_utils._ringrift import layout, metrics
 from ..._base import _loop_options, _network_archive, _ownership, _series
@@ -16,7 +17,9 @@ from ..._base._ownership import Ownership
 from ..._base._series import Series
 from ..._base._settings import Settings
 from ..._monitoring import _schedule_choice
+from ..._monitoring._schedule_choice import Schedule
 from ..._records._training_types import StartingPoint, new_point
+from . import _scheduler
 
 
 class Sources(t.NamedTuple):
@@ -35,20 +38,19 @@ class SavedTrainings(t.NamedTuple):
     controller: str = ""
     owners: t.Mapping[str, Ownership] = {}
     sources: t.Mapping[str, Sources] = {}
-    # No check saves the trainings, and the operator has not declined that.
-    lacks_schedule: bool = False
+    schedule: Schedule = Schedule()
 
 
-def read(settings: Settings) -> SavedTrainings:
-    """Return what the controller has now."""
+def read(settings: Settings, is_by_hand: bool = False) -> SavedTrainings:
+    """Return what the controller has now. Only a run by hand inspects the schedule."""
     directory, declared = settings["p2p_networks_directory"], settings["p2p_trainings"] or {}
     found, sources = _ownership.find(directory), {}
     for name, declaration in declared.items():
         own = _of_series("saved", found[name][1]) if name in found else None
         sources[name] = Sources(own, _named(declaration, directory), _longest(name, directory))
     owners = {name: owner for name, (owner, _own) in found.items()}
-    lacks_schedule = bool(declared and settings.get("p2p_check_interval")) and _schedule_choice.is_open()
-    return SavedTrainings(_ownership.controller(), owners, sources, lacks_schedule)
+    schedule = _schedule_choice.inspect(_scheduler.this_controller()) if is_by_hand else Schedule()
+    return SavedTrainings(_ownership.controller(), owners, sources, schedule)
 
 
 def _longest(name: str, directory: str) -> StartingPoint | None:
@@ -85,6 +87,7 @@ def _of_series(kind: t.Literal["saved", "series"], series: Series) -> StartingPo
         "commit": manifest["commit"],
         "options": _loop_options.of_command(manifest["command"]) if manifest["command"] else None,
         "recorded_options": list(last_row.options) if last_row else [],
+        "supplement": training_services.options_of(manifest["command"]).get(layout.SUPPLEMENT_OPTION, ""),
     }
 
 

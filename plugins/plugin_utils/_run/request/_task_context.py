@@ -6,6 +6,7 @@
 import abc
 import contextlib
 import functools
+import os
 import re
 import typing as t
 
@@ -27,7 +28,7 @@ from ..._desired import _role_options
 from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
-from ..._monitoring import _alerts, _notify, _webhook
+from ..._monitoring import _alerts, _notify, _schedule, _webhook
 from ..._records._run_types import RunPlan, RunSetup
 from ..._records._types import Report, SavedPlan
 from ..._report import _mutes, _plan_file, _report_files
@@ -73,6 +74,7 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     mutes, mute_warnings = _mutes.usable(
         raw_values.pop("p2p_muted_findings", None), functools.partial(_rendered, action)
     )
+    raw_trainings = raw_values.pop("p2p_trainings", None)
     values, render_errors = {}, []
     for name, raw_value in raw_values.items():
         try:
@@ -90,14 +92,14 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
         try:
             secret_url(action, task_vars)
         except ValueError as exc:
-            errors.append(str(exc))
+            # The scheduled check still has to save the trainings. Its result reports the message that it can't send.
+            if not _schedule.is_scheduled_check(os.environ):
+                errors.append(str(exc))
     typed_errors, typed_warnings = _command_line_problems(task_vars, variables_by_host)
     errors += typed_errors
-    if "p2p_trainings" in valid:
-        declared, mistakes = _declarations.parse(valid["p2p_trainings"])
-        # A mistake must stop neither a check nor a recovery, and must not look like a removed entry.
-        run_settings["p2p_trainings"] = None if mistakes else declared
-        (errors if _tasks.traits(task).changes_trainings else typed_warnings).extend(mistakes)
+    # A mistake must stop neither a check nor a recovery.
+    mistakes = _read_trainings(action, raw_trainings, run_settings)
+    (errors if _tasks.traits(task).changes_trainings else typed_warnings).extend(mistakes)
     # An unknown name that is typed for a playbook of the collection already has its error.
     has_own_playbook = not _command_line.runs_only_this_collection()
     refused = set() if has_own_playbook else _command_line.typed_variables().keys() - {*options, *_node_options()}
@@ -157,6 +159,23 @@ def validated_settings(action: ActionBase, task_vars: Variables, task: Playbook 
     for warning in [*mute_warnings, *unmatched]:
         display.warning(warning)
     return run_settings
+
+
+def _read_trainings(action: ActionBase, raw_value: object, settings: Settings) -> list[str]:
+    """Put the valid entries of `p2p_trainings` into the settings, and return the validation errors."""
+    name = "p2p_trainings"
+    try:
+        valid, errors = _settings.validate(
+            {name: _role_options.options("p2p")[name]}, {name: _rendered(action, raw_value)}
+        )
+    except ValueError as exc:
+        valid, errors = {}, [f"{name} can't be rendered: {exc}"]
+    if name in valid:
+        declared, errors = _declarations.parse(valid[name])
+        settings["p2p_trainings"] = declared
+        settings["invalid_trainings"] = [str(entry) for entry in valid[name] if str(entry) not in declared]
+    settings["training_errors"] = errors
+    return errors
 
 
 def _changes_nodes(task: Playbook, task_vars: Variables) -> bool:

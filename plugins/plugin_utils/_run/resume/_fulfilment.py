@@ -65,6 +65,8 @@ def progress(state: RunState) -> Progress:
     if kept:
         result["kept"] = kept
     commits = set(state.plan.get("commits", {}).values())
+    if not state.has_cluster and state.request.traits.updates and "trainings" in state.plan:
+        commits = set(state.plan["trainings"]["commits"].values())
     if len(commits) == 1 and all(commits):
         result["commit"] = commits.pop()
         result["others"] = state.plan.get("trial", {}).get("others", [])
@@ -91,8 +93,9 @@ def update_notes(state: RunState) -> list[str]:
 
 def uninstalled_nodes(state: RunState) -> list[str]:
     """Return the nodes from which the collection is gone, so that its records are no longer needed."""
-    result = progress(state)
-    return [] if state.stopped else [name for name in result["nodes"] if name not in result["remaining"]]
+    result, nodes = progress(state), state.last_plan["before"]["nodes"]
+    trainers = [name for name in state.nodes if "ONLY_TRAINS" in nodes[name]["findings"]]
+    return [] if state.stopped else [name for name in (*result["nodes"], *trainers) if name not in result["remaining"]]
 
 
 def code_before(state: RunState) -> dict[str, NodeCode]:
@@ -157,6 +160,8 @@ class _LastCheck:
     def nodes_of(self, requested: t.Sequence[Goal]) -> list[str]:
         """Return the nodes that the request is about."""
         plan = self.plan
+        if not self.state.has_cluster:
+            return []
         # A protection only works on healthy nodes, but is asked of all.
         names = self.state.nodes if "protect" in requested else plan.get("selected", self.state.nodes)
         members = [

@@ -13,13 +13,19 @@ from ansible.errors import AnsibleActionFail
 from ..._base import _regular_file, _tasks
 from ..._base._module_action import ActionResult, Variables
 from ..._base._request import Request
+from ..._facts import _cluster_mode
 from ..._monitoring import _schedule, _schedule_trial
 from ..._records._run_types import RunSetup
 from ..._report import _history, _report_files, _reports_directory, _unfinished_runs
 from .._state import RunState
 from ..check import _local_tailscale, _probe_plan, _vanished
-from ..request import _inputs, _invocation, _stated_request, _task_context, _variable_files
+from ..request import _command_line, _inputs, _invocation, _stated_request, _task_context, _variable_files
 from ..work import _saved_sets
+
+NO_MEMBERS = (
+    "has no members, although it names a cluster or the last check saw one. Enter your machines there. If none is "
+    "left, `ansible-playbook ringrift.p2p.schedule -e p2p_check_interval=0` removes the scheduled check."
+)
 
 
 class Begin(_task_context.RunAction):
@@ -47,7 +53,8 @@ class Begin(_task_context.RunAction):
         try:
             text = _regular_file.read(source)
             settings = _inputs.resolve_names(settings, text, source, _tasks.traits(task).recovers)
-            entries = _inputs.read_cluster(text, source, settings)["hosts"]
+            cluster = _inputs.read_cluster(text, source, settings)
+            entries = cluster["hosts"]
             settings = _variable_files.checked(settings, task_vars, entries)
             request = _stated_request.build(task, settings, task_vars)
             hosts = list(task_vars["ansible_play_batch"])
@@ -55,6 +62,11 @@ class Begin(_task_context.RunAction):
             probes = _probe_plan.plan_probes(text, source, settings, hosts, run_id, maintenance, request)
         except (OSError, _inputs.RunError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
+        activity = _saved_sets.with_later_copies(_history.parse(report)["activity"], settings["p2p_networks_directory"])
+        if activity["has_cluster"] is None and _inputs.had_orchestrator(report):
+            activity["has_cluster"] = True
+        if not _inputs.members(cluster) and (activity["has_cluster"] or _cluster_mode.is_stated(cluster)):
+            raise AnsibleActionFail(_command_line.respelled(f"{source} {NO_MEMBERS}"))
         setup: RunSetup = {
             **probes,
             "request": request.stored(),
@@ -65,9 +77,7 @@ class Begin(_task_context.RunAction):
                 entries, _local_tailscale.read(()).status, _inputs.silent_nodes(report), request
             ),
             "copy_seconds": 0 if _schedule_trial.is_running() else _schedule.copy_seconds(os.environ),
-            "activity": _saved_sets.with_later_copies(
-                _history.parse(report)["activity"], settings["p2p_networks_directory"]
-            ),
+            "activity": activity,
             "run": {
                 "id": run_id,
                 "started": now.strftime("%Y-%m-%dT%H:%M:%SZ"),

@@ -25,6 +25,8 @@ class Preflight(_task_context.RunAction):
         limit, selected = str(task_vars.get("ansible_limit") or ""), list(task_vars["ansible_play_hosts_all"])
         # The limit of an operator's own playbook may be meant for its other plays.
         is_own_limit = bool(limit) and _command_line.runs_only_this_collection()
+        if not (groups.get("p2p") or limit) and "p2p_hosts_file" in task_vars and _needs_no_node():
+            return {"changed": False, "has_no_members": True}
         if not groups.get("p2p") and (is_own_limit or not limit):
             raise AnsibleActionFail(NO_CLUSTER)
         if not is_own_limit or set(selected).intersection(groups["p2p"]):
@@ -38,3 +40,8 @@ class Preflight(_task_context.RunAction):
             raise AnsibleActionFail("\n".join([*errors, sentence]))
         _task_context.display.display(sentence)
         return {"changed": False, "ends_run": True}
+
+
+def _needs_no_node() -> bool:
+    """Return whether the command runs only playbooks of the collection that can work without a node."""
+    return _command_line.runs_only_this_collection() and "fetch_hosts_file" not in _invocation.playbook_names()

@@ -24,7 +24,8 @@ class ReportCopies(_task_context.RunAction):
             for loop in (activity["loops"].get(name, ()) if activity else ())
             if _network_archive.is_saved(settings["p2p_networks_directory"], name, loop["signature"])
         }
-        if not saved:
+        # The disk may have been too full for the report.
+        if not (saved and _report_files.read(_report_files.directory_of(settings), state.setup["run"]["id"])):
             return {"changed": False}
         report = _saved_loops.corrected(_task_context.report_of(settings, state.setup["run"]["id"]), saved)
         metrics = _saved_metrics.read(settings["p2p_networks_directory"])

@@ -70,8 +70,9 @@ class SetUpController(_task_context.RunAction):
         gone, source = _fulfilment.uninstalled_nodes(state), _task_context.hosts_file_path(self, task_vars)
         cluster = _inputs.read_cluster(_regular_file.read(source), source, state.setup["settings"])
         notes = _removal.notes(_removal.not_contacted(cluster, state.setup["scope"]))
-        if not set(task_vars["groups"]["p2p"]) <= set(gone):
-            notes.append("The scheduled check stays until a run without -l finds the collection on no node.")
+        if not set(task_vars["groups"]["p2p"]).intersection(state.setup["expected"]) <= set(gone):
+            goal = "the collection on no node" if state.has_cluster else "every training stopped and saved"
+            notes.append(f"The scheduled check stays until a run without -l finds {goal}.")
             return {"changed": False, "notes": notes}
         if _model_copies.problems(state):
             return {"changed": False, "notes": [*notes, "The scheduled check stays, because a copy has failed."]}

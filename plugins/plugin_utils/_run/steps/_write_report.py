@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Write the report of a run on the controller."""
 
+import contextlib
 import datetime
 import os
 import typing as t
@@ -19,6 +20,7 @@ from ..._records._run_types import RunPlan
 from ..._records._types import Report, ReportedRun, SavedPlan
 from ..._report import (
     _evidence,
+    _open_tasks,
     _report,
     _report_files,
     _reports_directory,
@@ -29,12 +31,23 @@ from ..._report import (
     _unfinished_runs,
 )
 from .._state import RunState
-from ..mac import _mac_outcome
+from ..mac import _mac_outcome, _stay_awake
 from ..plan import _rollback, _update_check, _update_runs, _waves
 from ..request import _command_line, _inputs, _invocation, _stated_request, _task_context
 from ..resume import _fulfilment, _later_runs, _long_wait
 from ..resume._task_memory import TaskMemory
 from ..work import _finalize, _model_copies, _preparation, _saved_sets, _second_pass, _setup, _soak, _training_turn
+
+
+class UnwritableReport(AnsibleActionFail):
+    """The report can't be stored."""
+
+    def __init__(self, directory: str, error: OSError) -> None:
+        self.reason = str(error.strerror or error)
+        super().__init__(
+            f"the report cannot be written to {directory}: {error}; set p2p_reports_directory to a folder that can be "
+            "written"
+        )
 
 
 class WriteReport(_task_context.ControllerAction):
@@ -64,15 +77,23 @@ class WriteReport(_task_context.ControllerAction):
             continues=_second_pass.is_due(state),
         )
         report["run"]["open_tasks"] = memory.after_run(report)
+        report = _open_tasks.with_advice_for_removal(report)
+        if self._keeps_mac_awake(state):
+            _stay_awake.for_trainings(setup["settings"])
         if _second_pass.is_due(state):
             result = _finished(report, _written(report, audit, setup["settings"]), judgement)
             roles = {name: _preparation.role_of(state, name) for name in judgement.get("installations", ())}
             return {**result, "installs": True, "installing_roles": roles, "failing": []}
         # The alert goes first, because the disk may be full.
         try:
-            message = self._send_message(report, setup["settings"], task_vars)
-        finally:
-            result = _written(report, audit, setup["settings"], plan)
+            try:
+                message = self._send_message(report, setup["settings"], task_vars)
+            finally:
+                result = _written(report, audit, setup["settings"], plan)
+        except UnwritableReport as error:
+            if not state.only_diagnoses or self._task.check_mode:
+                raise
+            return self._without_report(state, task_vars, error)
         if task_vars.get("inventory_file"):
             _reports_directory.link_from_working_folder(result["path"], task_vars["inventory_file"])
         outcomes = [outcome for outcome in (message, self._send_heartbeat(report, message, task_vars)) if outcome]
@@ -89,6 +110,25 @@ class WriteReport(_task_context.ControllerAction):
         if awaited:
             _task_context.display.display("\n".join(_screen.waiting_lines(report, setup["settings"]["long_wait"])))
         return {**result, "awaited": awaited, "failing": []} if awaited else result
+
+    def _keeps_mac_awake(self, state: RunState) -> bool:
+        """Return whether a training depends on the next scheduled check. A plain diagnosis changes nothing."""
+        may_change = state.setup["copy_seconds"] or state.request.traits.changes_nodes
+        needs_check = state.last_plan["before"].get("needs_check")
+        return bool(may_change and needs_check) and not self._task.check_mode and _setup.has_schedule(state)
+
+    def _without_report(self, state: RunState, task_vars: Variables, error: UnwritableReport) -> ActionResult:
+        """Alert that a check can't store its report. It still saves the trainings, whose disk may be another one."""
+        with contextlib.suppress(ValueError):
+            if url := _task_context.webhook_url(self, task_vars):
+                directory = _report_files.directory_of(state.setup["settings"])
+                outcome = _notify.report_storage_error(directory, url, error.reason, _invocation.terminal())
+                _task_context.display.display(f"message  {outcome}")
+        if not _model_copies.turn(state, ()):
+            raise error
+        hosts = [task_vars["inventory_hostname"], *_model_copies.source_nodes(state)]
+        output = {"printed_by_callback": False, "lines": [], "failing": [], "failing_later": [error.message]}
+        return {"changed": False, "path": "", "copying_hosts": hosts, **output}
 
     def _send_message(
         self, report: Report, settings: ReportSettings, task_vars: Variables
@@ -158,11 +198,14 @@ class WriteReport(_task_context.ControllerAction):
             run["setup_step"] = setup_step
         if subject := _training_turn.subject(state):
             run["subject"] = subject
+        if training_changes := _training_turn.changes(state):
+            run["training_changes"] = training_changes
         if any("unsaved" in node for node in state.last_plan["before"]["nodes"].values()):
             run["has_schedule"] = _setup.has_schedule(state)
         run["notes"] = [
             *map(_command_line.respelled, state.saving_schedule.get("notes", ())),
             *_fulfilment.notes(state),
+            *map(_command_line.respelled, _training_turn.notes(state)),
             *map(_command_line.respelled, _fulfilment.update_notes(state)),
             *_model_copies.notes(state),
             *_saved_sets.notes(state),
@@ -205,7 +248,7 @@ class WriteReport(_task_context.ControllerAction):
                 run["required_step"] = packages or _mac_outcome.next_step(state, run["progress"])
             if state.recovers and final_plan:
                 run["required_step"] = final_plan.get("required_step") or run["required_step"]
-        elif not run["required_step"]:
+        elif state.has_cluster and not run["required_step"]:
             rest = _fulfilment.rest_of_update(state, _past_runs(state, run))
             run["required_step"] = rest or _mac_outcome.next_step(state, run["progress"])
         final_digest = final_plan.get("digest") if final_plan else None
@@ -316,7 +359,4 @@ def _written(
     try:
         return _report_files.write(report, audit, settings, plan, saved)
     except OSError as exc:
-        raise AnsibleActionFail(
-            f"the report cannot be written to {_report_files.directory_of(settings)}: {exc};"
-            " set p2p_reports_directory to a folder that can be written"
-        ) from exc
+        raise UnwritableReport(_report_files.directory_of(settings), exc) from exc

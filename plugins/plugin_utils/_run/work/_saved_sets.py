@@ -8,6 +8,7 @@ import time
 
 from ..._base import _network_archive, _ownership, _text
 from ..._diagnosis._activity import Activity
+from ..._facts._training_record import is_over
 from .._state import RunState
 
 
@@ -29,14 +30,15 @@ def notes(state: RunState) -> list[str]:
     lost = {
         name for name in known if name in state.setup["scope"] and "observation" not in state.node(name).first_check
     }
+    with_end = {record["node"] for record in diagnosis.get("trainings", ()) if is_over(record)}
     directory, lines = state.setup["settings"]["p2p_networks_directory"], []
     for name in sorted({*retired, *current}):
         loops = known.get(name, []) if name in retired else current[name]
         # A declared training takes its series along to its next node.
         has_moved = not any(map(_ownership.of, _network_archive.series_of(directory, name))) if loops else False
-        loops = [loop for loop in loops if not (loop["is_declared"] and has_moved)]
+        loops = [loop for loop in loops if not (loop["is_declared"] and (has_moved or name in with_end))]
         paths = {loop["path"]: loop["is_saved"] for loop in loops if name in retired | lost or loop["gone_at"]}
-        if paths or name in retired:
+        if paths or name in retired - with_end:
             lines += _describe(directory, name, paths, name in retired)
     return [_text.one_line(line) for line in [*lines, *_destroy_notes(state)]]
 

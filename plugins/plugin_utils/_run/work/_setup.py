@@ -52,6 +52,4 @@ def next_step(has_webhook_setting: bool) -> SetupStep | None:
     """Return the first step of the set-up that this controller lacks."""
     if _schedule_choice.is_scheduled():
         return None
-    return (
-        "schedule" if has_webhook_setting or os.path.exists(os.path.expanduser(_webhook.WEBHOOK_URL_FILE)) else "chat"
-    )
+    return "schedule" if has_webhook_setting or _webhook.has_file() else "chat"

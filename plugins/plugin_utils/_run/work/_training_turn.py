@@ -5,9 +5,15 @@
 
 import typing as t
 
-from ..._base import _changes, _command
+from ....module_utils._training import records
+from ..._base import _changes, _command, _text
+from ..._diagnosis.work import _runner
+from ..._findings import _findings
+from ..._findings._advice import HINTS
 from ..._findings._catalogue import CAUSES
-from ..._records._training_types import TrainingWork
+from ..._findings._training_loop import GIVE_UP
+from ..._records._training_types import Start, TrainingWork
+from ..._records._types import TrainingChange
 from .._state import TRAINING_STEPS, RunState
 from ..plan import _installation
 
@@ -21,18 +27,20 @@ def turn(state: RunState, refusal: t.Sequence[str]) -> dict[str, object]:
     if refusal or state.stopped or first.get("refusals") or first.get("moved") or has_second_pass:
         return {}
     plan = last.get("trainings")
-    if not (plan and (plan["stops"] or plan["starts"] or plan["schedules"])):
+    if not (plan and (plan["stops"] or plan["starts"] or plan["schedule"])):
         return {}
     if not (plan["stops"] or plan["starts"]):
-        return {"schedules": True}
+        return {"schedule": plan["schedule"]}
     moving = [node for node, stop in plan["stops"].items() if stop["successor"]]
     work = TrainingWork(stops=plan["stops"], starts=plan["starts"])
-    return {"work": work, "moving": moving, "schedules": plan["schedules"]}
+    return {"work": work, "moving": moving, "schedule": plan["schedule"]}
 
 
 def subject(state: RunState) -> str:
     """Return what a repair's result calls the run if that was about trainings, such as `The start of lane`."""
     tasks = state.plan["trainings"]["tasks"] if "trainings" in state.plan else {}
+    if not (tasks or state.has_cluster):
+        return f"The retirement of {_text.compact_names(state.request.gone)}" if state.request.gone else "The run"
     if not tasks:
         return ""
     cluster = state.plan["before"]["state"]
@@ -43,11 +51,16 @@ def subject(state: RunState) -> str:
 
 
 def required_step(state: RunState) -> _command.RequiredStep | None:
-    """Return the advice for a training's failed installation. It is the same as for an orchestrator's."""
+    """Return the advice for a training's failed installation, or for the failed trial of a move."""
     for name in state.trainings["starts"]:
         if cause := state.node(name).training_installed.get("cause"):
             entry = CAUSES[_installation.cause_of_failure(cause)]
             return _command.step_before_repeat(f"{name}: {entry.summary}. {entry.remedy}")
+        error = str(state.node(name).training_proved.get("msg", ""))
+        if hints := _runner.export_hints(
+            error, "trainings" in state.plan and state.plan["trainings"]["has_edited_loop"]
+        ):
+            return _command.step_before_repeat(" ".join([*(HINTS[hint] for hint in hints), "Then run this again"]))
     return None
 
 
@@ -61,3 +74,54 @@ def failures(state: RunState) -> list[str]:
     if state.saving_schedule.get("failed"):
         messages.append(_changes.failure_reason(state.saving_schedule))
     return messages
+
+
+def notes(state: RunState) -> list[str]:
+    """Return what becomes of the versions that this run has asked for, and of the machines that it has freed."""
+    diagnosis, lines = state.last_plan["before"], []
+    for record in diagnosis.get("trainings", ()):
+        start = state.trainings["starts"].get(record["machine"])
+        is_requested = start["is_running"] if start else state.request.traits.updates
+        if record["next_commit"] and is_requested and not state.is_check_mode:
+            lines.append(
+                f"{record['name']} tries its new version after its current iteration, which can take hours. The "
+                "scheduled check then reports the outcome to your chat, and `status` shows it."
+            )
+    for name in state.trainings["stops"].keys() & diagnosis.get("free_machines", ()):
+        lines.append(f"{name} has no training any more. {_findings.with_node_names(GIVE_UP, [name])}")
+    return lines
+
+
+def changes(state: RunState) -> list[TrainingChange]:
+    """Return the updates and the edits that a run without a cluster has applied. A rollback reads these."""
+    if state.has_cluster or state.is_check_mode or "trainings" not in state.plan:
+        return []
+    if state.request.traits.updates:
+        return _updates(state)
+    names = [stop["entry"]["name"] for node, stop in state.trainings["stops"].items() if stop["is_current"]]
+    for node, start in state.trainings["starts"].items():
+        if state.node(node).training_started.get("is_complete") and _follows_edit(state, node, start):
+            names.append(start["entry"]["name"])
+    edited = dict.fromkeys(names) if state.request.traits.installs else ()
+    return [TrainingChange(name=name, is_edit=True, former_commit="", commit="") for name in edited]
+
+
+def _follows_edit(state: RunState, node: str, start: Start) -> bool:
+    """Return whether a start is more than a recovery, which restores a training as it was."""
+    entry, former = start["entry"], start["former_entry"]
+    if former:
+        return former["iterations"] != entry["iterations"] or not records.is_same(former["version"], entry["version"])
+    series = start["placement"]["point"] if start["placement"] else None
+    return series is None or series["kind"] != "saved" or series["node"] != node
+
+
+def _updates(state: RunState) -> list[TrainingChange]:
+    """Return the trainings that have the update's commit, also from an interrupted run, with their former ones."""
+    found = []
+    before = {record["name"]: record for record in state.plan["before"]["trainings"]}
+    for record in state.last_plan["before"].get("trainings", ()):
+        earlier, commit = before[record["name"]], record["next_commit"] or record["commit"]
+        former = earlier["next_commit"] if earlier["next_commit"] not in ("", commit) else earlier["commit"]
+        if former != commit == state.plan["trainings"]["commits"].get(record["name"]):
+            found.append(TrainingChange(name=record["name"], is_edit=False, former_commit=former, commit=commit))
+    return found

@@ -22,10 +22,11 @@ from ...._records._training_types import Fallback
 from ...request._controller import Code
 from .. import _environments, _installation
 from .._survey import Survey
-from ._holders import Holder
-from ._training import Training
+from ..roster._holders import Holder
+from ..roster._training import Training
+from . import _commits
 
-_UNKNOWN_GPU, _COMMIT = ["", ""], "[0-9a-f]{7,40}"
+_UNKNOWN_GPU = ["", ""]
 
 
 class Desired(t.NamedTuple):
@@ -35,6 +36,8 @@ class Desired(t.NamedTuple):
     installation: Installation
     # The values of `orchestrator_environment`.
     variables: dict[str, str]
+    # Why the node can't get the commit.
+    problem: str | None
 
 
 def desired(survey: Survey, training: Training, settings: NodeSettings, holder: Holder | None) -> Desired | None:
@@ -42,9 +45,9 @@ def desired(survey: Survey, training: Training, settings: NodeSettings, holder: 
     observation, host = survey.observations[training.node], survey.cluster["hosts"][training.node]
     current = holder.entry if holder else None
     code = code_for(survey, training.node)
-    commit = _commit(survey, training, settings, code.commit if code else None, current)
+    commit, problem = _commits.choose(survey, training, settings, code, stays=holder is not None)
     repository = _installation.split_credential(settings["repository"] or (code.origin["url"] if code else ""))[0]
-    if not (commit and (repository or current)):
+    if not ((commit or problem) and (repository or current)):
         return None
     subfolder = code.origin["subfolder"] if code else _installation.SUBFOLDER
     base = current["base"] if current else settings["path"].removesuffix(f"/{subfolder}") + BASE_SUFFIX
@@ -82,7 +85,7 @@ def desired(survey: Survey, training: Training, settings: NodeSettings, holder: 
         "requirements": list(settings["requirements_files"]),
         "gpus": {**_environments.gpus(host, observation), "are_needed": bool(gpus)},
     }
-    return Desired(entry, installation, own)
+    return Desired(entry, installation, own, problem)
 
 
 def code_for(survey: Survey, node: str) -> Code | None:
@@ -90,28 +93,6 @@ def code_for(survey: Survey, node: str) -> Code | None:
     if not survey.has_cluster and survey.inputs.controller.code:
         return survey.inputs.controller.code
     return _installation.code_of(survey.observations[node]) or _installation.cluster_code(survey)
-
-
-def _commit(
-    survey: Survey, training: Training, settings: NodeSettings, of_node: str | None, current: Entry | None
-) -> str | None:
-    """Return the entry's revision, or else the commit of the node's orchestrator or of the cluster."""
-    # A preview can't wait for the update.
-    update = settings["update_to"] if survey.inputs.check_mode else None
-    commit = training.declaration["revision"] or (update["revision"] if update else None) or of_node
-    if current and not (survey.has_cluster or training.declaration["revision"]):
-        commit = _commit_without_cluster(survey, training, of_node)
-    # The entry may abbreviate the commit that the training has.
-    if current and (commit is None or current["version"]["commit"].startswith(commit)):
-        return current["version"]["commit"]
-    return commit
-
-
-def _commit_without_cluster(survey: Survey, training: Training, of_controller: str | None) -> str | None:
-    """Return the commit of the operator's clone after an update or a failure. With None, the training keeps its own."""
-    if survey.traits.updates and re.fullmatch(_COMMIT, survey.request.revision):
-        return survey.request.revision
-    return of_controller if survey.traits.updates or training.phase == "failed" else None
 
 
 def _checkout_path(base: str, commit: str, gpus: list[list[str]]) -> str:
@@ -142,7 +123,7 @@ def fallback(training: Training, declared: Desired) -> Fallback | None:
     """Return the commit and the options that have last finished an iteration, as a version for the new machine."""
     trusted, point = training.holder and training.holder.declared["state"]["trusted"], training.point
     commit, options = (trusted["commit"], trusted["options"]) if trusted else (point["commit"], point["options"])
-    if point["kind"] != "saved" or options is None or not re.fullmatch(_COMMIT, commit):
+    if point["kind"] != "saved" or options is None or not re.fullmatch(_commits.COMMIT_ID, commit):
         return None
     version, installation = declared.entry["version"], declared.installation
     # The metrics abbreviate the commit.

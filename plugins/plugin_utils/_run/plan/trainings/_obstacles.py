@@ -9,12 +9,14 @@ from ...._base import _text
 from ...._base._name_matching import NameMatcher
 from ...._facts import _services
 from ...._findings import _catalogue
-from ._holders import Holder
+from ..roster._holders import Holder
+from ..roster._training import Training
 from ._planning import Planning
-from ._training import Training
 
 # PyTorch for CUDA takes most of the first. The second is for the checkout, the saved set and the first iterations.
 ENVIRONMENT_BYTES, WORK_BYTES = 8 * 10**9, 2 * 10**9
+# The estimate for what an iteration adds to the work folder.
+ITERATION_BYTES = 90 * 10**6
 
 
 def of_placement(planning: Planning, training: Training) -> list[str]:
@@ -47,7 +49,7 @@ def nodes_to_clear(planning: Planning, training: Training) -> list[str]:
 def _unknown(planning: Planning, node: str) -> list[str]:
     match = NameMatcher(planning.survey.members).match(node)
     other = next((name for name in (match.name, *match.suggestions) if name and name != node), None)
-    return [f"{node} is no managed member of the cluster" + (f" (did you mean {other}?)" if other else "")]
+    return [f"{node} is no managed member of the hosts file" + (f" (did you mean {other}?)" if other else "")]
 
 
 def _of_files(planning: Planning, training: Training) -> t.Iterator[str]:
@@ -79,7 +81,7 @@ def _of_renamed(planning: Planning, former_name: str) -> t.Iterator[str]:
     elif node in planning.holders and planning.holders[node].name == former_name:
         if planning.may_place and node not in planning.plan["stops"]:
             yield f"{former_name} is still on {node}, and this run can't stop it there"
-    elif owner["placement"] and planning.is_managed(node) and not planning.is_known(node):
+    elif owner["placement"] and planning.is_managed(node) and not planning.roster.is_known(node):
         yield _may_still_run(node)
 
 
@@ -89,10 +91,10 @@ def _of_former_machine(planning: Planning, training: Training) -> t.Iterator[str
     if training.holder:
         yield from filter(None, [planning.why_untouchable(training.holder.node)])
     elif owner is None or owner["controller"] != planning.saved.controller:
-        managed = filter(planning.is_managed, planning.survey.members)
-        if unknown := [node for node in managed if not planning.is_known(node)]:
+        unchecked = (node for node in planning.roster.machines.managed if not planning.roster.is_known(node))
+        if unknown := [node for node in unchecked if not planning.was_unused(node)]:
             yield f"{_text.compact_names(unknown)} can't be checked, and may have it from another controller"
-    elif training.phase == "lost":
+    elif training.may_run_unseen:
         yield _may_still_run(owner["node"])
 
 
@@ -109,13 +111,28 @@ def _of_node(planning: Planning, training: Training) -> t.Iterator[str]:
     other = planning.holders.get(node)
     if other and other.name != training.name and not _makes_room(planning, other):
         yield f"{node} has the training {other.name}{_order_of_steps(planning, training, other)}"
-    disk = planning.checked[node]["disk"]
-    needed = WORK_BYTES if disk["has_training_environment"] else ENVIRONMENT_BYTES + WORK_BYTES
     # The first pass has checked the disk of a machine that it has installed.
-    is_checked = node in (planning.survey.inputs.installed or {})
-    if disk["free_bytes"] is not None and disk["free_bytes"] < needed and not is_checked:
-        yield f"{node} has {disk['free_bytes'] / 10**9:.1f} GB free, and a training needs {needed / 10**9:g} GB"
+    if node not in (planning.survey.inputs.installed or {}):
+        yield from _of_disk(planning, training)
     yield from dangers(planning, node, planning.restarts_first(node))
+
+
+def _of_disk(planning: Planning, training: Training) -> t.Iterator[str]:
+    """Yield why the node's disk is too small. The estimate for the iterations holds up no training that has begun."""
+    disk = planning.checked[training.node]["disk"]
+    free, needed = disk["free_bytes"], WORK_BYTES + (0 if disk["has_training_environment"] else ENVIRONMENT_BYTES)
+    if free is None:
+        return
+    has_free = f"{training.node} has {free / 10**9:.1f} GB free"
+    has_begun = training.holder or training.owner or training.point["training"]
+    fitting, remaining = (free - needed) // ITERATION_BYTES, training.declaration["iterations"] - training.iteration
+    if free < needed:
+        yield f"{has_free}, and a training needs {needed / 10**9:g} GB"
+    elif fitting < remaining and not has_begun:
+        yield (
+            f"{has_free}, enough for {fitting} of its {remaining} iterations at {ITERATION_BYTES // 10**6} MB each. "
+            f"Rent a larger disk, or lower `iterations` to {training.iteration + fitting}"
+        )
 
 
 def _makes_room(planning: Planning, other: Holder) -> bool:
@@ -126,7 +143,7 @@ def _makes_room(planning: Planning, other: Holder) -> bool:
 def _order_of_steps(planning: Planning, training: Training, other: Holder) -> str:
     """Return how to free the node, if its training is to move too."""
     declaration = (planning.declared or {}).get(other.name)
-    if declaration is None or not planning.is_own(other):
+    if declaration is None or not planning.roster.is_own(other):
         return ""
     if declaration["node"] in planning.holders:
         return (

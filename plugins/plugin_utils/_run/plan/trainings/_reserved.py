@@ -8,7 +8,7 @@ from ...._base import _text
 from ...._records._run_types import RunPlan
 from ...._records._training_types import TrainingPlan
 from .._survey import Survey
-from . import _holders
+from ..roster import _holders
 
 
 def expected(survey: Survey) -> set[str]:

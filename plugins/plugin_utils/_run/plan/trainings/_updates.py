@@ -6,19 +6,25 @@
 from .....module_utils._release.new_checkout import Installation
 from .....module_utils._training import records
 from .....module_utils._training.records import Entry
+from ..roster._holders import Holder
+from ..roster._training import Training
 from . import _entry, _obstacles, _wording
-from ._holders import Holder
 from ._planning import Planning
-from ._training import Training
 
 
 def plan(planning: Planning, training: Training, holder: Holder) -> None:
     """Give the training its current entry, and a runner unless it has finished or failed."""
     node = holder.node
-    settings = None if planning.why_untouchable(node) else planning.settings_of(node)
+    obstacle = planning.why_untouchable(node)
+    settings = None if obstacle else planning.settings_of(node)
     is_held = holder.declared["is_stopped_by_hand"] and not planning.is_named(node)
     desired = _entry.desired(planning.survey, training, settings, holder) if settings and not is_held else None
     if desired is None:
+        is_requested = planning.must_change and not planning.may_place and node in planning.survey.scope
+        if is_requested and training.phase != "finished":
+            planning.add_remaining(
+                node, "skipped", f"{holder.name} keeps its commit: {obstacle or 'it is stopped by hand'}"
+            )
         return
     entry = desired.entry
     if holder.iteration >= entry["iterations"]:
@@ -26,11 +32,18 @@ def plan(planning: Planning, training: Training, holder: Holder) -> None:
         if entry != holder.entry:
             _add_start(planning, holder, entry, None)
         return
+    if desired.problem:
+        _refuse_commit(planning, training, holder, desired.problem)
+        return
+    planning.plan["commits"][holder.name] = entry["version"]["commit"]
     if _gets_another_attempt(planning, holder, entry):
         entry["version"]["attempt"] = planning.survey.inputs.run_id
-    if planning.may_place and holder.phase not in ("running", "stopping"):
+    if planning.must_change and holder.phase not in ("running", "stopping"):
         planning.plan["tasks"][holder.name] = "start"
         _add_remaining(planning, holder)
+    elif planning.may_change and _misses_request(planning, holder, entry):
+        reason = f"{holder.name} does not use {entry['version']['commit'][:7]} with its entry"
+        planning.add_remaining(node, "skipped", f"{reason}: {holder.declared['state']['rejection']}")
     previews_setup = planning.survey.traits.sets_up and planning.survey.inputs.check_mode
     if dangers := "; ".join(_obstacles.dangers(planning, node, is_restarted=previews_setup)):
         planning.report(node, f"{holder.name} is not safe there: {dangers}", "training_blocked", not holder.is_running)
@@ -53,11 +66,32 @@ def resume(planning: Planning, training: Training) -> None:
         _add_start(planning, holder, {**holder.entry, "format": records.FORMAT, "is_stopping": False}, None)
 
 
+def _refuse_commit(planning: Planning, training: Training, holder: Holder, problem: str) -> None:
+    text = f"{holder.name} can't get its commit: {problem}"
+    planning.report(holder.node, text, "training_blocked", not holder.is_running)
+    if planning.may_change:
+        planning.add_remaining(holder.node, "skipped", text)
+        planning.plan["refusals"].append(text)
+    resume(planning, training)
+
+
 def _gets_another_attempt(planning: Planning, holder: Holder, entry: Entry) -> bool:
-    """Return whether to try a version again: if `-l` names the node, or if a failed training has a changed entry."""
+    """Return whether the runner tests the version again. That also shows whether a stopped loop accepts its files."""
+    is_requested = planning.is_named(holder.node) or entry["version"] != holder.entry["version"]
     if holder.phase == "failed":
-        return planning.is_named(holder.node) or entry != holder.entry
-    return planning.is_named(holder.node) and holder.declared["state"]["rejected"] == entry["version"]
+        return is_requested or entry != holder.entry
+    if holder.declared["state"]["rejected"] == entry["version"]:
+        return is_requested
+    return not holder.is_running
+
+
+def _misses_request(planning: Planning, holder: Holder, entry: Entry) -> bool:
+    """Return whether the runner has rejected the commit of an update, or has found fault with the files at a start."""
+    state = holder.declared["state"]
+    if state["rejected"] != entry["version"]:
+        return False
+    has_refused_files = planning.survey.inputs.final and records.is_same(state["rejected"], state["version"])
+    return planning.survey.traits.updates or has_refused_files
 
 
 def _add_remaining(planning: Planning, holder: Holder) -> None:

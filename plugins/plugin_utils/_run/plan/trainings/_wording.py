@@ -8,8 +8,8 @@ import typing as t
 from .....module_utils._training.records import Entry
 from ...._base import _loop_options, _text
 from .._survey import EvaluationInputs
-from ._holders import Holder
-from ._training import Training
+from ..roster._holders import Holder
+from ..roster._training import Training
 
 
 def start(training: Training, inputs: EvaluationInputs) -> t.Iterator[str]:
@@ -21,6 +21,8 @@ def start(training: Training, inputs: EvaluationInputs) -> t.Iterator[str]:
             f"it continues after iteration {training.iteration}, although {longest['path']} has "
             f"{longest['iteration']}. Both series are kept, and an entry with a new name can continue that one"
         )
+    if supplement := training.point["supplement"]:
+        yield f"the supplemental data of its former loop in {supplement} is left behind, and it trains without that"
     if training.point["iteration"]:
         yield from _changed_options(training)
 

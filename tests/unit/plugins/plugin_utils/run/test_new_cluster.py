@@ -315,7 +315,7 @@ def plan_training_beside_a_checkout(observed: dict[str, t.Any], code: Code) -> d
     point = {**healthy.STARTING_POINT, "kind": "network", "path": "/a"}
     saved = SavedTrainings(sources={"lane": Sources(None, point, None)})
     text = f"hosts:\n  {GPU}: {{ssh_host: 192.0.2.1, gpu: RTX 4090}}\n"
-    inputs = {"settings": {"p2p_trainings": {"lane": entry}}, "trainings": saved}
+    inputs = {"settings": {"p2p_trainings": {"lane": entry}}, "trainings": saved, "has_cluster": False}
     plan = set_up({GPU: observed[GPU]}, text, CONTROLLER._replace(code=code), "stabilize", **inputs)
     assert not plan["before"]["has_cluster"]
     return plan["trainings"]

@@ -12,7 +12,12 @@ import sys
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule, _schedule_trial, _schedulers
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import (
+    _schedule,
+    _schedule_job,
+    _schedule_trial,
+    _schedulers,
+)
 from ansible_collections.ringrift.p2p.tests.support import chat
 from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
@@ -47,22 +52,35 @@ def test_the_command_runs_from_an_empty_environment(tmp_path):
     folder = tmp_path / "a b's"
     folder.mkdir()
     program(folder / "ansible-playbook", 'printf "%s|" "$PWD" "$PATH" "$SSL_CERT_FILE" "$@"')
-    command = _schedule.command(controller(folder, PATH=f"{folder}:.:/gone", SSL_CERT_FILE="/ca.pem"), True)
+    command = _schedule.command(controller(folder, PATH=f"{folder}:.:/gone", SSL_CERT_FILE="/ca.pem"))
     agent = plistlib.loads(_schedule.agent(command, 15))
     assert [entry["Minute"] for entry in agent["StartCalendarInterval"]] == [0, 15, 30, 45]
     subprocess.run(agent["ProgramArguments"], env={}, check=True)
     logged = (folder / _schedule.LOG).read_text().split("|")
     assert logged[:3] == [str(folder), f"{folder}:/usr/bin:/bin", "/ca.pem"]
-    assert logged[3:-1] == ["ringrift.p2p.diagnose", "-i", "my hosts.yml", "-e", "p2p_notify=true"]
+    assert logged[3:-1] == ["ringrift.p2p.diagnose", "-i", "my hosts.yml"]
 
 
-@pytest.mark.parametrize(
-    ("folder", "interval", "message"), [("/h/p2p", 30, "such as 15m"), ("/h/Documents/p2p", 1800, "Move it")]
-)
-def test_a_check_that_could_not_run_is_not_scheduled(folder, interval, message):
-    with pytest.raises(ValueError, match=message):
-        _schedule.interval_minutes(controller(folder, True, "/h"), interval)
-    assert _schedule.interval_minutes(controller(folder, True, "/h"), 0) == 0
+def test_an_interval_that_no_scheduler_has_is_refused():
+    with pytest.raises(ValueError, match="such as 15m"):
+        _schedule.interval_minutes(30)
+    assert _schedule.interval_minutes(0) == 0
+
+
+@pytest.mark.parametrize("hidden", ["folder", "file", "link to it", "link in it", "option"])
+def test_a_check_needs_no_path_that_macos_hides(tmp_path, hidden):
+    documents, folder = tmp_path / "Documents", tmp_path / "p2p"
+    documents.mkdir()
+    (tmp_path / "link").symlink_to(documents / "hosts.yaml")
+    (documents / "link").symlink_to(tmp_path / "key")
+    mac = controller(documents / "p2p" if hidden == "folder" else folder, True, tmp_path)
+    mac = mac._replace(options="-e @~/Downloads/settings.yml") if hidden == "option" else mac
+    paths = {"file": documents / "key", "link to it": tmp_path / "link", "link in it": documents / "link"}
+    others = [str(paths.get(hidden, tmp_path / "key"))]
+    with pytest.raises(ValueError, match="Move it"):
+        _schedule.require_readable(mac, others)
+    _schedule.require_readable(mac._replace(is_mac=False), others)
+    _schedule.require_readable(controller(folder, True, tmp_path), [str(tmp_path / "Documents2/key")])
 
 
 @pytest.mark.parametrize("minutes", [0, 15])
@@ -102,12 +120,29 @@ def test_an_agent_stays_loaded_when_launchd_is_slow_or_refuses(tmp_path, monkeyp
     assert not _schedulers.Agent(controller(tmp_path)).is_loaded()
 
 
+def test_an_agent_is_broken_if_it_is_not_loaded_or_lacks_a_path(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    program(tmp_path / "launchctl", LAUNCHCTL)
+    program(tmp_path / "ansible-playbook", "")
+    (tmp_path / "my hosts.yml").touch()
+    mac = controller(tmp_path, is_mac=True)
+    _schedulers.Agent(mac).replace(_schedule.agent(_schedule.command(mac, 15, "run"), 15))
+    job = _schedule_job.read(mac)
+    assert (job.minutes, job.origin, job.controller.options, _schedule_job.faults(job)) == (15, "run", mac.options, [])
+
+    (tmp_path / "loaded").unlink()
+    (tmp_path / "my hosts.yml").unlink()
+    (tmp_path / "ansible-playbook").write_text("#!/gone/python\n")
+    not_loaded, inventory, interpreter = _schedule_job.faults(_schedule_job.read(mac))
+    assert "not loaded" in not_loaded and "my hosts.yml" in inventory and "/gone/python" in interpreter
+
+
 def test_a_trial_without_a_result_fails_with_its_own_output(tmp_path):
     (tmp_path / _schedule.LOG).write_text("an earlier check\n")
     program(tmp_path / "ansible-playbook", 'echo "no vault password$SSH_AUTH_SOCK"; exit 1')
     machine = controller(tmp_path, SSH_AUTH_SOCK="/agent")
     with pytest.raises(ValueError, match=r"\): no vault password$"):
-        _schedule_trial.run(machine, _schedule.command(machine, True))
+        _schedule_trial.run(machine, _schedule.command(machine))
 
 
 @pytest.mark.slow

@@ -1,14 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a training's machine needs: no cluster, an environment for its GPU, and a controller that stays awake."""
+"""What a training's machine needs: an environment for its GPU, and a controller that stays awake."""
 
 import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Gpu, Gpus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _gpus
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _facts, _trainers
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan.trainings import _entry
 from ansible_collections.ringrift.p2p.tests.support import healthy
@@ -24,29 +23,12 @@ def cluster_of(text=HOSTS):
     return healthy._inputs.read_cluster(text.encode(), "hosts.yaml", healthy.SETTINGS)
 
 
-def machine(name="vast-1", used_mib=(), has_trained=False):
+def machine(name="vast-1", used_mib=()):
     observation = healthy.observation(name, [name], name)
-    observation["disk"]["has_training_environment"] = has_trained
     kind = {"driver": "580.1", "compute_capability": "8.9", "utilization": 0}
     found = [{**healthy.empty_record(Gpu), **kind, "used_mib": used} for used in used_mib]
     observation["gpus"] = {**healthy.empty_record(Gpus), "present": bool(found), "found": found}
     return observation
-
-
-@pytest.mark.parametrize(
-    ("head", "second_has_trained", "has_started", "expected"),
-    [
-        ("", True, False, False),
-        ("", False, False, True),
-        ("", True, True, True),
-        ("p2p_voters: [vast-2]\n", True, False, True),
-    ],
-)
-def test_only_machines_that_all_train_are_no_cluster(monkeypatch, head, second_has_trained, has_started, expected):
-    monkeypatch.setattr(_facts, "has_started", lambda _observation: has_started)
-    observations = {"vast-1": machine(), "vast-2": machine("vast-2", has_trained=second_has_trained)}
-    settings = {"p2p_trainings": {"lane": {"node": "vast-1"}}}
-    assert _trainers.has_cluster(cluster_of(head + HOSTS), observations, settings) is expected
 
 
 @pytest.mark.parametrize(("used_mib", "idle"), [([900], 0), ([900, 0, 0, 0], 3), ([0, 0, 0, 0], 3)])
@@ -68,10 +50,10 @@ def test_an_environment_is_replaced_once_it_does_not_fit_the_gpu(built_for, phas
 def test_a_scheduled_check_keeps_an_inventory_that_a_variable_has_chosen():
     variables = {"ANSIBLE_INVENTORY": "/home/ada/own.yml"}
     controller = _schedule.Controller(False, 501, "/home/ada", "/p2p", "/usr/bin/ansible-playbook", "", variables)
-    assert " ANSIBLE_INVENTORY=/home/ada/own.yml " in _schedule.command(controller, False)
+    assert " ANSIBLE_INVENTORY=/home/ada/own.yml " in _schedule.command(controller)
 
 
 @pytest.mark.parametrize("is_mac", [True, False])
 def test_a_mac_stays_awake_during_a_scheduled_check(is_mac):
     controller = _schedule.Controller(is_mac, 501, "/home/ada", "/home/ada/p2p", "/usr/bin/ansible-playbook", "", {})
-    assert ("caffeinate -i /usr/bin/ansible-playbook" in _schedule.command(controller, False)) is is_mac
+    assert ("caffeinate -i /usr/bin/ansible-playbook" in _schedule.command(controller)) is is_mac

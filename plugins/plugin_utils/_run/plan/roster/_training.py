@@ -9,6 +9,7 @@ from ...._base._declarations import Declaration
 from ...._base._ownership import Ownership
 from ...._facts import _phases, _services
 from ...._facts._phases import Phase
+from ...._facts._training_record import TrainingRecord
 from ...._records._training_types import StartingPoint, new_point
 from ...request._saved_trainings import Sources
 from ._holders import Holder
@@ -22,8 +23,9 @@ class Training(t.NamedTuple):
     holder: Holder | None
     owner: Ownership | None
     sources: Sources
-    # The managed node that was last given the training can't be checked.
-    is_lost: bool
+    # The managed node that was last given the training, if it can't be checked, and whether it may no longer exist.
+    unchecked_machine: str = ""
+    is_silent: bool = False
 
     @property
     def node(self) -> str:
@@ -33,9 +35,48 @@ class Training(t.NamedTuple):
     @property
     def phase(self) -> Phase:
         """Return the phase of the training."""
-        is_saved_to_end = self.saved_iteration >= self.declaration["iterations"]
-        service = self.holder.service if self.holder else None
-        return _phases.of(service, is_lost=self.is_lost, is_saved_to_end=is_saved_to_end)
+        target = self.declaration["iterations"]
+        if self.holder and self.holder.is_running:
+            return self.holder.phase
+        if self.holder:
+            # The machine's own entry may have another last iteration.
+            unfinished = "stopped" if self.holder.phase == "finished" else self.holder.phase
+            return "finished" if self.holder.iteration >= target else unfinished
+        if self.saved_iteration >= target:
+            return "finished"
+        if self.unchecked_machine:
+            return "lost" if self.is_silent else "unknown"
+        return "due"
+
+    @property
+    def may_run_unseen(self) -> bool:
+        """Return whether the training is unfinished, and its machine can't be checked."""
+        return self.phase in ("lost", "unknown")
+
+    @property
+    def commit(self) -> str:
+        """Return the commit that the training runs, or has last run. It is empty if there is none."""
+        if self.holder is None:
+            return self.sources.own["commit"] if self.sources.own else ""
+        state = self.holder.declared["state"]
+        return (state["version"] or state["trusted"] or self.holder.entry["version"])["commit"]
+
+    def record(self, is_own: bool) -> TrainingRecord:
+        """Return what the rules, the screen and the chat know of the training."""
+        declared = self.holder.declared if self.holder and self.phase != "finished" else None
+        commit = declared["entry"]["version"]["commit"] if declared else ""
+        return {
+            "name": self.name,
+            "node": self.node,
+            "machine": self.holder.node if self.holder else self.unchecked_machine,
+            "is_own": is_own,
+            "phase": self.phase,
+            "commit": self.commit,
+            "next_commit": commit if declared and _services.has_new_version(declared) else "",
+            "rejected_commit": commit if declared and _services.is_rejected(declared) else "",
+            "saved_iteration": self.saved_iteration,
+            "target": self.declaration["iterations"],
+        }
 
     @property
     def is_running(self) -> bool:

@@ -41,6 +41,11 @@ class Holder(t.NamedTuple):
         return self.phase in _phases.ACTIVE
 
     @property
+    def has_iteration(self) -> bool:
+        """Return whether a stop has to wait, or else gives work up. A runner that waits for its GPU has none."""
+        return self.is_running and self.phase != "waiting"
+
+    @property
     def iteration(self) -> int:
         """Return the last finished iteration."""
         return self.work["finished"] or 0
