@@ -37,7 +37,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._tasks import traits
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._monitoring import _schedule_trial, _schedulers
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _local_mac
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.mac import _clone, _local_mac
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.request import _tags, _task_context
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.resume import _later_runs
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, MAC, NODES, replaced
@@ -167,7 +167,9 @@ class Run:
         self.plan_lines = []
         # The runs that its wait for jobs has started.
         self.later_runs = []
-        self.hosts = [name for name in NODES if name in (command.limit or NODES)]
+        # Without members, the first play lets the controller stand in.
+        members = list(NODES) or ["localhost"]
+        self.hosts = [name for name in members if name in (command.limit or members)]
         self.reports = cluster.folder / "reports"
         common = {**SETTINGS, "p2p_hosts_file": str(cluster.hosts_file), "p2p_path": FOLDER, "p2p_port": 8770}
         if traits(command.playbook).has_long_wait:
@@ -181,9 +183,9 @@ class Run:
         if MAC in command.limit:
             # The lookup `run_hosts` does this.
             common["__p2p_limited_to"], self.hosts = list(command.limit), self.hosts or list(NODES)
-        self.hostvars = HostVars(self, {name: {**common, "inventory_hostname": name} for name in NODES})
+        self.hostvars = HostVars(self, {name: {**common, "inventory_hostname": name} for name in members})
         self.defaults = dict(load("roles/p2p/defaults/main.yml"))
-        self.defaults.update(omit=OMIT, hostvars=self.hostvars, groups={"p2p": list(NODES), "all": [*NODES, MAC]})
+        self.defaults.update(omit=OMIT, hostvars=self.hostvars, groups={"p2p": members, "all": [*members, MAC]})
         self.defaults.update(ansible_play_batch=self.hosts, ansible_play_hosts_all=self.hosts)
         self.loader, self.play, self.active = DataLoader(), None, []
 
@@ -196,7 +198,8 @@ class Run:
             except (TaskFailed, Cancelled) as error:
                 self.failed, self.error = True, error
         latest = os.path.realpath(self.reports / "latest")
-        self.report = json.loads(pathlib.Path(latest, "report.json").read_text()) if latest != earlier else None
+        path = pathlib.Path(latest, "report.json")
+        self.report = json.loads(path.read_text()) if latest != earlier and path.exists() else None
         return self
 
     def variables(self, host, scope):
@@ -327,7 +330,8 @@ class Run:
         elif name == "debug":
             self.output += _as_list(arguments["msg"])
         elif name == "assert":
-            return {"failed": not all(expression(text)(variables) for text in _as_list(arguments["that"]))}
+            holds = all(expression(text)(variables) for text in _as_list(arguments["that"]))
+            return {"failed": False} if holds else {"failed": True, "msg": arguments.get("fail_msg")}
         elif name == "file":
             with self.cluster.confined_to(self.cluster.machines[host]):
                 shutil.rmtree(arguments["path"], ignore_errors=True)
@@ -371,6 +375,8 @@ class Run:
             raise Cancelled
         if task.node in self.cluster.without_ssh:
             raise AnsibleConnectionFailure("ssh: connect to host port 22: Connection timed out")
+        if error := self.cluster.ssh_error(task.node):
+            raise AnsibleConnectionFailure(error)
         if self.cancel_in and (name, sum(call[1] == name for call in self.calls)) == self.cancel_in[:2]:
             self.cancelled_at = self.cluster.now + self.cancel_in[2]
         is_direct = "entry_point" in arguments
@@ -430,7 +436,8 @@ class Run:
             (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),
             (_schedulers, "read_crontab", lambda: crontab.read_text() if crontab.exists() else ""),
             (_schedulers, "write_crontab", crontab.write_text),
-            (_schedule_trial, "run", lambda _controller, _command: "The cluster is healthy."),
+            (_schedule_trial, "run", lambda _controller, command: self.cluster.try_schedule(command)),
+            (_clone, "_on_remote", lambda _clone, _repository, name: self.cluster.remote_commit(name)),
             (_task_context, "load_extra_vars", lambda _loader: self.command.variables),
             *((Display, name, lambda *_, **__: None) for name in ("display", "warning", "v")),
             *((AnsibleModule, name, finish) for name in ("exit_json", "fail_json")),

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Searches for a sequence of runs and events that violates an invariant. Needs root.
 
-python tests/simulation/sequences/search.py [--sequences N] [--seed N] [--shrink]
+python tests/simulation/sequences/search.py [--sequences N] [--lives N] [--seed N] [--shrink]
 """
 
 from __future__ import annotations
@@ -23,17 +23,22 @@ def main():
     parser.add_argument("--seed", type=int, default=secrets.randbelow(10**9), help="the default is a new one")
     parser.add_argument("--shrink", action="store_true", help="shorten a failing sequence, which takes minutes")
     parser.add_argument("--kinds", nargs="*", default=[], help="only play these kinds of step, such as crash")
+    parser.add_argument("--lives", type=int, help="so many lives of a training; the default is one for each sequence")
     arguments = parser.parse_args()
     print(f"Seed {arguments.seed}", flush=True)
     sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
-    from ansible_collections.ringrift.p2p.tests.simulation.sequences import invariants, steps
+    from ansible_collections.ringrift.p2p.tests.simulation.sequences import invariants, lives, steps
 
     try:
-        steps.search(arguments.sequences, STEPS, arguments.seed, arguments.shrink, arguments.kinds)
+        if arguments.sequences:
+            steps.search(arguments.sequences, STEPS, arguments.seed, arguments.shrink, arguments.kinds)
+        for number in range(arguments.sequences if arguments.lives is None else arguments.lives):
+            lives.play(arguments.seed + number, STEPS, has_cluster=number % 4 == 3)
     except invariants.Violation as violation:
-        print(f"Violation in sequence {steps.played['sequences']}: {violation}", *violation.__notes__, sep="\n")
+        print(f"Violation: {violation}", *violation.__notes__, sep="\n")
         return 1
-    print("No violation in " + ", ".join(f"{count} {what}" for what, count in steps.played.items()))
+    for played in filter(None, (steps.played, lives.played)):
+        print("No violation in " + ", ".join(f"{count} {what}" for what, count in played.items()))
     return 0
 
 

@@ -57,6 +57,10 @@ def runners(machine):
 
 def replacements(cluster):
     loops = cluster.loops = Loops()
+    # `rentals.py` replaces these parts of the operator's surroundings.
+    cluster.ssh_error = lambda _node: None
+    cluster.try_schedule = lambda _command: "The cluster is healthy."
+    cluster.remote_commit = lambda name: cluster.newest_commit if name == "main" else None
 
     def install(entry, installation, _credential, _variables):
         if cluster.current.name in loops.offline:

@@ -20,3 +20,29 @@ def started(scene):
     """The training has finished two iterations, which a check has saved."""
     scene.start()
     return scene
+
+
+@pytest.fixture
+def life():
+    """The operator has rented one empty machine, and has no cluster."""
+    from ansible_collections.ringrift.p2p.tests.simulation.sequences import rentals
+
+    with rentals.without_cluster() as found:
+        yield found
+
+
+@pytest.fixture
+def trains(life):
+    """That machine has finished two of the training's iterations, which the scheduled check has saved."""
+    life.start()
+    return life
+
+
+@pytest.fixture
+def life_in_cluster():
+    """A worker of a cluster has finished two iterations, which the scheduled check has saved."""
+    from ansible_collections.ringrift.p2p.tests.simulation.sequences import rentals
+
+    with rentals.in_cluster(2) as found:
+        found.start()
+        yield found
