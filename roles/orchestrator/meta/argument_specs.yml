@@ -24,7 +24,7 @@ argument_specs:
           - A branch, a tag or a commit. For C(update), the default is V(main). For an
             empty machine, it is the commit of the voters.
           - Without a cluster, it is the commit of a training that starts or is updated. The default is then the commit
-            of your clone.
+            of the clone that has the hosts file, or else V(main).
         type: str
         default: ""
       orchestrator_requirements_files:

@@ -280,7 +280,7 @@ def without_cluster(machines=3, has_gpus=True):
 
             inner.setattr(code, "install", install)
             inner.setattr(controller, "NODES", life.members)
-            inner.setattr(_new_leader, "_read_code", life.read_clone)
+            inner.setattr(_new_leader, "_read_code", lambda folder: life.read_clone(folder))
             inner.setattr(installed, "machine_pythons", lambda *_: [])
             if has_gpus:
                 inner.setattr(gpus.machine, "has_nvidia", lambda _files: True)

@@ -47,6 +47,19 @@ def test_a_first_start_obeys_the_revision(life):
     assert life.tags["v2"][:7] in run.text and life.tags["v2"].startswith(commit_after_iteration(life))
 
 
+def test_without_a_clone_a_start_and_an_update_take_the_repositorys_main(life, monkeypatch):
+    monkeypatch.setattr(life, "read_clone", lambda _folder: None)
+    life.declare()
+    assert "Set orchestrator_repository" in life.play(status="unfinished").text
+    life.settings(p2p_trainings=life.declared(), orchestrator_repository="https://example.org/ringrift.git")
+    life.play(status="done")
+    life.wait(2)
+    commit = life.commit()
+    assert not life.play(status="done").report["changes"] and not causes(life.play("diagnose"))
+    life.play("update", "done")
+    assert commit.startswith(commit_after_iteration(life))
+
+
 def test_a_revision_that_would_have_no_effect_is_refused(trains):
     trains.commit()
     run = trains.play("stabilize -e orchestrator_revision=main", "refused")

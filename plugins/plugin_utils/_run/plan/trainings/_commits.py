@@ -51,6 +51,8 @@ def _without_cluster(
         return Revision(kept)
     if name := pinned or (settings["revision"] if "revision" in settings["asked"] else ""):
         return inputs.resolve_revision(settings["repository"], name)
+    if code is None and settings["repository"]:
+        return inputs.resolve_revision(settings["repository"], "main")
     return _of_code(code)
 
 

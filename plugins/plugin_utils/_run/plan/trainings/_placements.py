@@ -12,8 +12,8 @@ from ._entry import Desired
 from ._planning import Planning
 
 _NO_CODE = (
-    "no repository and commit are known for it. Link the hosts file from your clone of RingRift, or set "
-    "orchestrator_repository and the entry's revision"
+    "no repository and commit are known for it. Set orchestrator_repository, and in a cluster the entry's revision, "
+    "or link the hosts file from your clone of RingRift"
 )
 
 
