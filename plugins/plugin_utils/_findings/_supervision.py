@@ -126,7 +126,7 @@ CAUSES: dict[Cause, Entry] = {
         "A release before 1.4.0 has set up the node, so runs skip it",
         "Restart it once with release 5.0.0. In a clone of this collection, run "
         "`git archive --prefix=p2p-5.0.0/ 84024903 | tar -x -C ~`. Then, in your usual folder, run "
-        "`ansible-playbook ~/p2p-5.0.0/playbooks/restart.yml -l <node>`.",
+        "`ansible-playbook ~/p2p-5.0.0/playbooks/restart.yml -l NODE`.",
         "That restart waits for jobs and keeps quorum, like any other. `rollback` and `uninstall` work without it.",
         first=DIAGNOSE,
     ),

@@ -124,7 +124,7 @@ def awaiting_upgrade_step(observations: Observations) -> dict[str, Finding]:
             findings[name] = _findings.make("DEPLOYED_CODE", name, evidence, {"node": name})
         elif has_code(observation) and _migrations.has_outdated_startup(observation):
             evidence = [f"{_paths.START} runs that release's command instead of the node's own"]
-            findings[name] = _findings.make("STARTUP_OUTDATED", name, evidence, {"node": name})
+            findings[name] = _findings.make("STARTUP_OUTDATED", name, evidence)
     return findings
 
 

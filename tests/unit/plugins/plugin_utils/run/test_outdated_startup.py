@@ -55,7 +55,7 @@ def codes(run_plan):
 def test_it_has_one_finding_with_the_upgrade_step_and_nothing_else_changes(name, has_saved_it):
     run_plan = judge(outdated(name, has_saved_it=has_saved_it))
     assert codes(run_plan) == [(name, "STARTUP_OUTDATED")]
-    assert f"restart.yml -l {name}`" in run_plan["before"]["findings"][0]["remedy"]
+    assert "restart.yml -l NODE`" in run_plan["before"]["findings"][0]["remedy"]
     assert not run_plan["act"]
 
 
