@@ -42,6 +42,11 @@ WITH_KEEPER = (PROTECTED_LATER, "lambda-gh200-5", "lambda-gh200-2")
 # b07dc504 has protected this node without a restart, so its watcher runs.
 WATCHED = "lambda-gh200-1"
 WITH_TRAINING = ("vast-30274241", "vast-30274242", "nebius-h100-1", *WITH_KEEPER, WATCHED)
+# These nodes run a command that a release before 1.4.0 has written, so today's runs skip them.
+OUTDATED = (
+    "hetzner-cpu1", "hetzner-cpu3", "nebius-backbone-1", "vultr-a100-20gb", "vast-30274241", "vast-30274242",
+    UNDER_SUPERVISORD, MOVED, WRITTEN, STOPPED,
+)  # fmt: skip
 # Whatever starts, restarts or names an orchestrator, and the hosts file.
 OPERATORS = re.compile(
     r"^(/etc/(systemd/system|ringrift|default|cron\.d)/|/var/spool/cron/|/root/onstart\.sh$|.*/distributed_hosts\.yaml$)"
@@ -74,9 +79,11 @@ RUNS = (
     Run("d022365e", {"lambda-gh200-3": {}}, playbook="protect"),
     Run("80c3f4b0", {"lambda-gh200-10": {}}, playbook="protect"),
     Run("20a843fc", {"lambda-gh200-11": {}}, playbook="protect"),
-    Run("d2b29d11", {"lambda-gh200-8": {}}, playbook="protect"),
-    Run("52661b40", {"lambda-gh200-9": {}}, playbook="protect"),
+    # These two lack a relay, and `protect` skips a disconnected node.
+    Run("d2b29d11", {"lambda-gh200-8": {}}),
+    Run("52661b40", {"lambda-gh200-9": {}}),
     Run("a55e64dc", {"lambda-gh200-9": {}}, playbook="protect"),
+    Run("84024903", {"runpod-a100-1": {"orchestrator_environment": {"RINGRIFT_LOG_LEVEL": "debug"}}}),
     Run("3074bc2", {WRITTEN: {}}, killed="written"),
     Run("c23ed4a", {STOPPED: {}}, killed="stopped"),
 )
@@ -84,11 +91,15 @@ RUNS = (
 RUNS_UNTIL_DONE = 3
 
 
+def _set_key(node: str, key: str, value: object) -> None:
+    entry = rf"^(  {node}:\n)(?:    {key}: \w+\n)?"
+    text = re.sub(entry, rf"\1    {key}: {value}\n", inventory.hosts_file(), flags=re.MULTILINE)
+    Path(inventory.FOLDER, "distributed_hosts.yaml").write_text(text, encoding="utf-8")
+
+
 def set_public_port(node: str, port: int) -> None:
     """Set `p2p_public_port` in the lab's hosts file."""
-    entry = rf"^(  {node}:\n)(?:    p2p_public_port: \d+\n)?"
-    text = re.sub(entry, rf"\1    p2p_public_port: {port}\n", inventory.hosts_file(), flags=re.MULTILINE)
-    Path(inventory.FOLDER, "distributed_hosts.yaml").write_text(text, encoding="utf-8")
+    _set_key(node, "p2p_public_port", port)
 
 
 def play(run: Run, *options: str) -> None:
@@ -119,6 +130,8 @@ def main() -> None:
         raise SystemExit(f"add a run of {', '.join(sorted(missing))} to RUNS in {__file__}")
     for node in (UNDER_SUPERVISORD, MOVED):
         set_public_port(node, 40001)
+    # A run with a limit can't find this out.
+    _set_key("lambda-gh200-9", "nat_blocked", "true")
     for run in RUNS:
         play(run)
 

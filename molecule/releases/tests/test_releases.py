@@ -15,11 +15,22 @@ from pathlib import Path
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 import history
-from history import MOVED, PROTECTED_LATER, STOPPED, UNDER_SUPERVISORD, WATCHED, WITH_KEEPER, WITH_TRAINING, WRITTEN
+from history import (
+    MOVED,
+    OUTDATED,
+    PROTECTED_LATER,
+    STOPPED,
+    UNDER_SUPERVISORD,
+    WATCHED,
+    WITH_KEEPER,
+    WITH_TRAINING,
+    WRITTEN,
+)
 
 # isort: split
 import containers
 import topology
+import typed
 
 import inventory
 
@@ -28,6 +39,10 @@ PROJECT = os.environ["MOLECULE_PROJECT_DIRECTORY"]
 FOLDER = os.environ["MOLECULE_EPHEMERAL_DIRECTORY"]
 NODES = os.environ["LAB_NODES"].split()
 CRON = "/etc/cron.d/ringrift-watchdog"
+MANAGED_FILES = re.compile("/(etc|var/lib/ringrift-p2p)/")
+# The operator takes the upgrade step on these, of which the last one leads. The others stay as they were left.
+UPGRADED = (STOPPED, WRITTEN, MOVED, UNDER_SUPERVISORD, "hetzner-cpu1")
+UNINSTALLED = ("vultr-a100-20gb", "vast-30274241")
 
 
 def _playbook(name, *words, status=0):
@@ -89,28 +104,24 @@ def _assert_runs_with_current_settings_only(node, port):
     assert history.SECRET not in containers.execute(node, "cat", f"/proc/{words[0]}/environ", "/etc/ringrift/command")
 
 
-def test_the_first_run_of_today_only_finishes_what_earlier_runs_left():
+def _skipped(report):
+    return {name for name, node in report["after"]["nodes"].items() if node["findings"] == ["STARTUP_OUTDATED"]}
+
+
+def test_the_first_run_of_today_changes_nothing_and_skips_the_nodes_of_the_first_releases():
     before = _snapshot("set-up")
     # An earlier release exits with 0 even if it has skipped its node.
     set_up = _differing(_snapshot("before"), before, re.compile("/etc/ringrift/"))
     assert {node for run in history.RUNS for node in run.nodes} == {*set_up}
     assert "--skip-port-check" in _command_line(MOVED)
-    _playbook("stabilize.yml")
-    after = _snapshot("mended")
-    assert all(map(_running, after.values()))
-    same = {node for node, taken in before.items() if _running(taken) == _running(after[node])}
-    assert same == {*NODES} - {WRITTEN, STOPPED, MOVED}
-    assert {*_differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))} == {WRITTEN, STOPPED, MOVED}
-    # The voter runs again as before that run.
-    assert not _differing({STOPPED: _snapshot("before")[STOPPED]}, after, history.OPERATORS)
-    _assert_runs_with_current_settings_only(MOVED, 40001)
-
-
-def test_the_next_run_changes_nothing():
-    assert " changed=0 " in _playbook("stabilize.yml")
-    before, after = _snapshot("mended"), _snapshot("upgraded")
+    done = typed.run("ansible-playbook playbooks/stabilize.yml")
+    print(done.said)
+    after = _snapshot("upgraded")
+    assert _skipped(done.report) == {*OUTDATED}
     assert all(_running(taken) == _running(after[node]) for node, taken in before.items())
-    assert not _differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))
+    assert not _differing(before, after, MANAGED_FILES)
+    # All four voters are skipped, and one of them is down.
+    assert (done.report["after"]["quorum"]["ok"], done.report["after"]["tolerance"]) == (True, 0)
 
 
 def test_the_upgrade_keeps_all_trainings_and_the_watcher():
@@ -120,6 +131,26 @@ def test_the_upgrade_keeps_all_trainings_and_the_watcher():
     assert any("--watch" in line for line in _snapshot("upgraded")[WATCHED]["processes"].values())
 
 
+def test_the_printed_step_succeeds(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    printed = typed.run(f"ansible-playbook playbooks/diagnose.yml -l {','.join(UPGRADED)}").said
+    (advice,) = re.findall(r"^next +STARTUP_OUTDATED .*", printed, re.MULTILINE)
+    commands = re.findall(r"`(.*?)`", advice)
+    assert len(commands) == 2
+    for command in commands:
+        done = typed.run(command)
+        print(command, done.said)
+        assert done.status == 0
+
+
+def test_after_the_step_a_run_has_nothing_to_do():
+    done = typed.run("ansible-playbook playbooks/stabilize.yml")
+    assert _skipped(done.report) == {*OUTDATED} - {*UPGRADED}
+    assert done.report["after"]["connected"] == len(NODES) and not done.report["changes"], done.said
+    assert done.report["after"]["leader"] == UPGRADED[-1]
+    _assert_runs_with_current_settings_only(MOVED, 40001)
+
+
 def test_protect_does_not_take_away_an_earlier_keepers_protection_of_jobs():
     assert PROTECTED_LATER in _keep_jobs(_playbook("protect.yml", f"--limit={PROTECTED_LATER}"))
     assert _running(_snapshot("protected")[PROTECTED_LATER]) == _running(_snapshot("upgraded")[PROTECTED_LATER])
@@ -127,10 +158,11 @@ def test_protect_does_not_take_away_an_earlier_keepers_protection_of_jobs():
 
 def test_trainings_survive_the_first_restart_after_the_upgrade():
     """A planned restart skips a node that trains. Under the keeper of any release, a forced one spares the process."""
-    for node in WITH_TRAINING:
+    managed = sorted({*WITH_TRAINING} - {*OUTDATED})
+    for node in managed:
         inventory.set_variables(node, orchestrator_extra_args=["--training-only", "--no-zombie-check", "--supervised"])
     # A run fails if it has to skip all of its nodes.
-    _playbook("stabilize.yml", f"--limit={','.join(WITH_TRAINING)}", "--extra-vars=p2p_busy=leave", status=2)
+    _playbook("stabilize.yml", f"--limit={','.join(managed)}", "--extra-vars=p2p_busy=leave", status=2)
     before, skipped = _snapshot("upgraded"), _snapshot("skipped")
     assert all(_running(skipped[node]) == _running(before[node]) for node in WITH_TRAINING)
     output = _playbook("stabilize.yml", f"--limit={','.join(WITH_KEEPER)}", "--extra-vars=p2p_busy=restart")
@@ -141,7 +173,7 @@ def test_trainings_survive_the_first_restart_after_the_upgrade():
         assert _running(after[node]).isdisjoint(_running(before[node])) and "--supervised" in _command_line(node), node
 
 
-def test_changed_settings_reach_a_container_under_supervisord_in_one_run():
+def test_changed_settings_reach_a_container_that_the_step_has_adapted():
     history.set_public_port(UNDER_SUPERVISORD, 40002)
     inventory.set_variables(UNDER_SUPERVISORD, **history.LATER_SETTINGS)
     _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
@@ -149,14 +181,28 @@ def test_changed_settings_reach_a_container_under_supervisord_in_one_run():
     assert " changed=0 " in _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
 
 
-def test_a_rollback_brings_back_what_the_operator_had():
-    assert _differing(_snapshot("before"), _snapshot("upgraded"), re.compile(CRON))
+def _differing_from_original(snapshot):
+    """Return the operator's files that have changed. An uninstall keeps the hosts file."""
+    differing = _differing(_snapshot("before"), _snapshot(snapshot), history.OPERATORS)
+    kept = {(node, _hosts_file_path(node)) for node in UNINSTALLED}
+    return {(node, path) for node, paths in differing.items() for path in paths} - kept
+
+
+def test_an_uninstall_needs_no_upgrade_step():
     for node, trainings in _trainings(_snapshot("before-rollback")).items():
         containers.execute(node, "kill", *(key.partition("@")[0] for key in trainings))
-    written_again = {WRITTEN, MOVED, UNDER_SUPERVISORD, *WITH_TRAINING}
-    _playbook("rollback.yml", f"--limit={','.join({*NODES} - written_again)}")
+    assert {node for node, _path in _differing_from_original("before-rollback")} >= {*UNINSTALLED}
+    _playbook("uninstall.yml", f"--limit={','.join(UNINSTALLED)}")
+    assert [item for item in _differing_from_original("uninstalled") if item[0] in UNINSTALLED] == []
+    assert all(_running(_snapshot("uninstalled")[node]) for node in UNINSTALLED)
+
+
+def test_a_rollback_brings_back_what_the_operator_had():
+    assert _differing(_snapshot("before"), _snapshot("upgraded"), re.compile(CRON))
+    written_again = {*UPGRADED, *WITH_TRAINING} - {*UNINSTALLED}
+    _playbook("rollback.yml", f"--limit={','.join({*NODES} - written_again - {*UNINSTALLED})}")
     _playbook("rollback.yml", f"--limit={','.join(written_again)}", "--extra-vars=p2p_run=0")
-    assert not _differing(_snapshot("before"), _snapshot("rolled-back"), history.OPERATORS)
+    assert not _differing_from_original("rolled-back")
 
 
 def _hosts_file_path(node):
