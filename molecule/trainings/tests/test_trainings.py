@@ -198,8 +198,7 @@ def test_an_empty_setting_stops_and_saves_it():
     declare("{}")
     typed.run("ansible-playbook playbooks/stabilize.yml -e p2p_busy=restart")
     assert not on(
-        CONTAINER,
-        "pgrep -f 'runner[.]pyz|training/supervis[e]|train[_]runner|alphazero[_]loop'; ls /etc/ringrift-training",
+        CONTAINER, "pgrep -f 'runner[.]pyz|[.]/supervis[e]|train[_]runner|alphazero[_]loop'; ls /etc/ringrift-training"
     )
     assert "ringrift-training" not in on(CONTAINER, "cat /root/onstart.sh")
     assert len(SAVED.read_text().splitlines()) == len(rows(CONTAINER))

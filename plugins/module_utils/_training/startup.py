@@ -57,7 +57,7 @@ $nrconf{override_rc}{qr(^ringrift-p2p-training)} = 0;
 _SCRIPT = """#!/bin/sh
 # Managed by ringrift.p2p; changes made here are replaced.
 exec </dev/null >/dev/null 2>&1
-cd {folder} && setsid {supervisor} &
+cd {folder} && setsid ./{supervisor} &
 # The rest is for a container without an orchestrator, whose own script would do the same.
 [ ! -e /etc/ringrift/on-start ] || exit 0
 {tailscale}
@@ -123,7 +123,9 @@ def enable(entry: Entry) -> None:
         statuses = "|".join(map(str, [0, REPLACED, *_STOPPED]))
         supervisor = _SUPERVISOR.format(**values, program=records.RUNNER, final_statuses=statuses)
         files.write(SUPERVISOR, supervisor.encode(), 0o755)
-        files.write(SCRIPT, _SCRIPT.format(**values, supervisor=SUPERVISOR, tailscale=tailscale.START).encode(), 0o755)
+        # Like the runner's, its command line lacks the folder's name, which has the word `train`.
+        script = _SCRIPT.format(**values, supervisor=os.path.basename(SUPERVISOR), tailscale=tailscale.START)
+        files.write(SCRIPT, script.encode(), 0o755)
         for path in entry["hooks"]:
             _edit(path, with_hook)
         return

@@ -109,6 +109,7 @@ def container(tmp_path):
 
 def test_a_killed_runner_returns_and_lets_its_loop_finish(container):
     container.start_and_hold("lane")
+    assert "train" not in container.run("pgrep", "-af", "supervis[e]").stdout
     container.kill_runner()
     container.kill_runner()
     state = container.finish()
