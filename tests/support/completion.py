@@ -65,38 +65,47 @@ def complete(record: t.Callable[..., _Record], partial: Partial | None) -> _Reco
     """Return a copy of `partial` with every required key of the TypedDict `record`, at all levels."""
     partial = partial or {}
     completed = dict(partial)
-    for key, hint in _required(record).items():
-        if key not in partial and (record, key) in _DEFAULTS:
-            completed[key] = _DEFAULTS[record, key](partial)
+    for key, default, completer in _required(record):
+        if default and key not in partial:
+            completed[key] = default(partial)
         else:
-            completed[key] = _complete_value(hint, partial.get(key))
-    return t.cast(_Record, completed)
+            completed[key] = completer(partial.get(key))
+    return completed
 
 
 @functools.cache
-def _required(record: t.Any) -> dict[str, t.Any]:
+def _required(record: t.Any) -> list[tuple[str, t.Any, t.Any]]:
+    """Return each required key with its function in `_DEFAULTS`, and the function that completes its value."""
     # `__required_keys__` overlooks NotRequired in an annotation that is evaluated late.
     required = {key for key in record.__required_keys__ if "NotRequired[" not in str(record.__annotations__[key])}
-    return {key: hint for key, hint in _validation.field_types(record).items() if key in required}
+    hints = _validation.field_types(record).items()
+    return [(key, _DEFAULTS.get((record, key)), _completer(hint)) for key, hint in hints if key in required]
 
 
-def _complete_value(hint: t.Any, value: t.Any) -> object:
+def _unchanged(value: t.Any) -> t.Any:
+    return value
+
+
+def _completer(hint: t.Any) -> t.Callable[[t.Any], object]:
+    """Return the function that completes a value of this type. Inspecting the type for each value would be slow."""
     if hint in (str, int, float, bool):
-        return hint() if value is None else value
+        return lambda value: hint() if value is None else value
     kind, arguments = t.get_origin(hint), t.get_args(hint)
     if kind in (t.Union, types.UnionType):
-        is_record = t.is_typeddict(arguments[0])
-        return (complete(arguments[0], value) if value else None) if is_record else value
+        if not t.is_typeddict(arguments[0]):
+            return _unchanged
+        return lambda value: complete(arguments[0], value) if value else None
     if kind is list:
-        return [_complete_value(arguments[0], item) for item in value or ()]
+        complete_item = _completer(arguments[0])
+        return lambda value: list(map(complete_item, value or ()))
     if kind is dict:
         # An empty entry would otherwise become a record, such as an attempt to connect that has failed.
-        entries = {key: item for key, item in (value or {}).items() if item or not t.is_typeddict(arguments[1])}
-        return {key: _complete_value(arguments[1], item) for key, item in entries.items()}
+        complete_item, keeps_empty = _completer(arguments[1]), not t.is_typeddict(arguments[1])
+        return lambda value: {key: complete_item(item) for key, item in (value or {}).items() if item or keeps_empty}
     # Only the collection creates findings, so they are complete.
     if t.is_typeddict(hint) and hint is not Finding:
-        return complete(hint, value)
-    return value
+        return functools.partial(complete, hint)
+    return _unchanged
 
 
 def observation(partial: Partial) -> Observation:

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import pickle
+
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._facts import _rare_heartbeats
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _finalize
@@ -21,11 +23,15 @@ def hosts(leader, more=""):
     return (f"preferred_leader: {leader}\n" if leader else "") + more + HOSTS
 
 
+# Unpacking a copy is much faster than building the observations for each test.
+_OBSERVED = pickle.dumps(untouched_cluster.untouched(hosts(MAC)))
+
+
 class Cluster:
     """The observations of a cluster that the Mac leads. Its methods change them."""
 
     def __init__(self):
-        self.observed = untouched_cluster.untouched(hosts(MAC))
+        self.observed = pickle.loads(_OBSERVED)
         self.mac = self.observed.pop(MAC)["observation"]["view"]
         self.mac.update(role="leader", roles_seen=["leader"], leader_id=MAC, leaders_seen=[MAC])
         for seen in self.all():

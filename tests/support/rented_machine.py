@@ -11,8 +11,8 @@ import subprocess
 import sys
 import zipfile
 
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UV_VERSION
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import new_checkout, uv
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import UV_PROGRAM, UV_VERSION
 from ansible_collections.ringrift.p2p.plugins.module_utils._ringrift.layout import SCRIPT
 from ansible_collections.ringrift.p2p.tests.support import wheels
 
@@ -113,6 +113,16 @@ class Machine:
             "requirements": ["requirements.txt"],
             "gpus": self.gpus,
         }
+
+    def skip_unpacking_uv(self, monkeypatch):
+        """Give installations a link to uv. Unpacking it takes longer than all else that they do."""
+
+        def provide(store, _settings):
+            if not (store / UV_PROGRAM).exists():
+                (store / UV_PROGRAM).symlink_to(wheels.program("uv", UV_VERSION))
+            return str(store / UV_PROGRAM)
+
+        monkeypatch.setattr(uv, "provide", provide)
 
     def give_torch(self, version, **faults):
         write_files(self.folder / "machine", package_files("torch", "2.7.0", torch(version, **faults)))

@@ -41,6 +41,7 @@ class Node(Machine):
 
     def __init__(self, folder, monkeypatch):
         super().__init__(folder, monkeypatch)
+        self.skip_unpacking_uv(monkeypatch)
         self.install()
         self.store, self.link = TrialStore(str(folder / "state" / "generations")), self.service / "venv"
         self.publish("added", "1.0")

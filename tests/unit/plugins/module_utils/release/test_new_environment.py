@@ -32,8 +32,14 @@ FULL = "CUDA error: out of memory\nCompile with `TORCH_USE_CUDA_DSA` to enable d
 
 
 @pytest.fixture
-def machine(tmp_path, monkeypatch):
+def machine_without_uv(tmp_path, monkeypatch):
     return Machine(tmp_path, monkeypatch)
+
+
+@pytest.fixture
+def machine(machine_without_uv, monkeypatch):
+    machine_without_uv.skip_unpacking_uv(monkeypatch)
+    return machine_without_uv
 
 
 def interpreters(*versions):
@@ -173,7 +179,8 @@ def test_uv_brings_a_python_if_none_fits(machine, monkeypatch):
     )
 
 
-def test_a_wheel_of_uv_with_another_checksum_is_never_run(machine):
+def test_a_wheel_of_uv_with_another_checksum_is_never_run(machine_without_uv):
+    machine = machine_without_uv
     content = machine.uv_wheel.read_bytes()
     machine.uv_wheel.unlink()
     machine.uv_wheel.write_bytes(content + b"\0")
@@ -181,7 +188,9 @@ def test_a_wheel_of_uv_with_another_checksum_is_never_run(machine):
     assert not (machine.service / STORE / UV_PROGRAM).exists()
 
 
-def test_uv_and_the_packages_come_from_pips_private_index_with_its_certificate(machine, monkeypatch):
+def test_uv_and_the_packages_come_from_pips_private_index_with_its_certificate(machine_without_uv, monkeypatch):
+    machine = machine_without_uv
+
     class Index(http.server.SimpleHTTPRequestHandler):
         def do_GET(self):
             if self.headers.get("Authorization") != f"Basic {base64.b64encode(b'deploy:s3cr3t').decode()}":
