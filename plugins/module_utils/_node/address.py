@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import ipaddress
 import re
 import typing as t
@@ -55,6 +56,8 @@ def _kind_of_ip_address(host: str) -> Kind:
     return next((kind for kind, network in _NETWORKS if ip_address in network), PUBLIC)
 
 
+# A plan asks this for every pair of nodes.
+@functools.lru_cache(maxsize=1024)
 def kind(host: str) -> Kind:
     """Classify a host name or an IP address as one of the constants above.
 
