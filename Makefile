@@ -8,8 +8,8 @@ MINIMUM_PYTHON := $(shell cat .python-version)
 VENV := .venv
 BIN := $(VENV)/bin
 LAB := $(BIN)/python molecule/lab/lab.py
-STOP_ON_HANG := -o faulthandler_timeout=1800 -o faulthandler_exit_on_timeout=true --max-worker-restart 0
-UNIT := $(BIN)/python -m pytest --dist loadfile --no-loadscope-reorder -rs $(STOP_ON_HANG)
+STOP_ON_HANG := -o faulthandler_timeout=1800 -o faulthandler_exit_on_timeout=true
+UNIT := $(BIN)/python -m pytest -p ansible_collections.ringrift.p2p.tests.unit.workers -rs $(STOP_ON_HANG)
 # An environment of another Python is built again. The search for $(PYTHON) must not find the environment's own.
 BASE_PYTHON := PATH="$(subst $(CURDIR)/$(BIN):,,$(PATH))" $(PYTHON)
 VERSION_OF = $(shell $(1) -c 'import sys; print("%d.%d" % sys.version_info[:2])' 2>/dev/null)
@@ -137,22 +137,23 @@ sanity-quick: setup ## ansible-test sanity with one Python; import, pep8 and pyl
 	$(BIN)/python tools/sanity/run.py --quick
 
 unit: setup ## all unit tests, several at a time, because many wait for real processes
-	$(UNIT) --numprocesses 4
+	$(UNIT) --workers 4
 
 unit-quick: setup ## the unit tests of make test
-	$(UNIT) --numprocesses 2 -m "not slow"
+	$(UNIT) --workers 3 -m "not slow"
 
 unit-slow: setup ## the unit tests that make test-all adds
-	$(UNIT) --numprocesses 4 -m "slow"
+	$(UNIT) --workers 4 -m "slow"
 
+# On a Mac, a fork of a process that has used the system's libraries may crash. So this target uses pytest-xdist.
 unit-controller: setup ## the quick unit tests of what runs on the controller; needs neither Linux nor root
-	$(UNIT) --numprocesses 2 -m "controller and not slow"
+	$(UNIT) --numprocesses 2 --dist loadfile --max-worker-restart 0 -m "controller and not slow"
 
 unit-without-proc: setup ## the tests of unit-controller without /proc, as on a Mac (root)
 	tools/gate/without_proc.sh $(MAKE) --no-print-directory unit-controller
 
 unit-user: setup ## the unit tests without root's rights; what needs them is skipped with the reason
-	unshare --user --map-user=1000 --map-group=1000 $(UNIT) --numprocesses 4 $(if $(SHORT),-m "attack and not slow")
+	unshare --user --map-user=1000 --map-group=1000 $(UNIT) --workers 4 $(if $(SHORT),-m "attack and not slow")
 
 check-run: setup ## stabilize --check on 40 simulated nodes; needs neither Docker, Linux nor root
 	$(BIN)/python tools/bench/check_run.py

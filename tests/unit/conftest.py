@@ -34,6 +34,7 @@ MARKED = {
     "attack": """attack plugins/action locks/test_lock_guard.py plugins/module_utils/generation/test_attacked.py
         plugins/module_utils/generation/test_killed.py plugins/modules/test_node_config_shows.py
         plugins/plugin_utils/facts/test_validation.py""",
+    "independent": "safety",
 }
 MARKED_PATHS = {marker: {HERE / name for name in names.split()} for marker, names in MARKED.items()}
 MORE = 10
@@ -74,6 +75,13 @@ def _markers_of(path):
 def pytest_configure():
     """Let failed assertions in the shared builders show their values, as those in tests do."""
     pytest.register_assert_rewrite("ansible_collections.ringrift.p2p.tests.support")
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_worker_started():
+    """Give each worker its own ports, and its own count of attempts to leave the network."""
+    if os.geteuid() == 0:
+        isolation.own_network()
 
 
 def pytest_ignore_collect(collection_path, config):
