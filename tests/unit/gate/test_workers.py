@@ -49,6 +49,7 @@ def run_tests(tmp_path):
             (tmp_path / f"test_{name}.py").write_text(source)
         options = ["-p", WORKERS, "--workers=3", "-qrs", "-o", "markers=independent", f"--basetemp={tmp_path}/base"]
         variables = {"PYTHONPATH": str(ROOT / "playbooks/collections"), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+        variables["PYTEST_ADDOPTS"] = ""
         command = [sys.executable, "-m", "pytest", *options]
         return subprocess.run(command, cwd=tmp_path, env={**os.environ, **variables}, capture_output=True, text=True)
 
