@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A training's life on one machine, from the first status to the retirement. The tests stand in the order of the story."""
+"""A training's life on one machine, from the first status to the retirement. The tests are in the story's order."""
 
 import json
 import os
