@@ -70,7 +70,7 @@ def complete(record: t.Callable[..., _Record], partial: Partial | None) -> _Reco
             completed[key] = default(partial)
         else:
             completed[key] = completer(partial.get(key))
-    return completed
+    return t.cast(_Record, completed)
 
 
 @functools.cache
