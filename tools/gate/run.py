@@ -48,7 +48,7 @@ class Part(t.NamedTuple):
     proof: str
     least: int = 1
     isolated: bool = False
-    # A part that does not depend on timing runs with a lower priority.
+    # It runs with a lower priority, so that it does not delay the scenarios, which mostly wait for one step at a time.
     in_background: bool = False
     # It gets a lab that no other running part uses.
     needs_lab: bool = False
@@ -82,7 +82,7 @@ class Run(t.NamedTuple):
         return (*self.side_by_side, *self.fillers, *self.alone)
 
 
-IN_EVERY_RUN = (scenario("quick", 4), make("unit-quick", PASSED, 2500)._replace(isolated=True))
+IN_EVERY_RUN = (scenario("quick", 4), make("unit-quick", PASSED, 2500)._replace(isolated=True, in_background=True))
 WITHOUT_PROC = make("unit-without-proc", PASSED, 2500)._replace(isolated=True)
 LINT = (
     make("lint-ansible", r"Passed: 0 failure")._replace(in_background=True),
