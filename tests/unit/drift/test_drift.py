@@ -87,17 +87,18 @@ def test_another_folder_is_refused(tmp_path, capsys):
 def texts_of(path):
     """Return the strings in a file's code, without its docstrings and its documentation."""
     tree = ast.parse(path.read_text())
-    prose = [node.value for node in ast.walk(tree) if isinstance(node, ast.Expr)]
+    nodes = list(ast.walk(tree))
+    prose = [node.value for node in nodes if isinstance(node, ast.Expr)]
     for node in tree.body:
         if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) in ("DOCUMENTATION", "EXAMPLES", "RETURN"):
             prose.append(node.value)
     # A path or a URL goes on after a placeholder.
-    for node in ast.walk(tree):
+    for node in nodes:
         if isinstance(node, ast.JoinedStr):
             yield "".join(part.value if isinstance(part, ast.Constant) else "x" for part in node.values)
             prose += node.values
     skipped = set(map(id, prose))
-    for node in ast.walk(tree):
+    for node in nodes:
         if isinstance(node, ast.Constant) and isinstance(node.value, str) and id(node) not in skipped:
             yield node.value
 

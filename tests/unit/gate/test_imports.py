@@ -18,7 +18,9 @@ EARLIER_RELEASES = ROOT / "tests" / "fixtures" / "released" / "writers"
 def imported_tests(source):
     """Return the imported names that contain a test file or a test."""
     names = []
-    for statement in ast.walk(ast.parse(source)):
+    # The name of a test function is not imported where it is defined.
+    may_import = "test_" in source.replace("def test_", "")
+    for statement in ast.walk(ast.parse(source)) if may_import else ():
         if isinstance(statement, ast.Import):
             names += [alias.name for alias in statement.names]
         elif isinstance(statement, ast.ImportFrom):

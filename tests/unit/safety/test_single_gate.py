@@ -65,6 +65,7 @@ IMPORTERS = {
 }
 
 
+@functools.cache
 def calls(name):
     return [node for node in ast.walk(SOURCES[name]) if isinstance(node, ast.Call)]
 

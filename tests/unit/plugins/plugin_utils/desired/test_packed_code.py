@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import importlib.util
 import io
 import json
@@ -19,14 +20,16 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._desired import _dire
 SOURCES = _node_code.all_sources()
 
 
+@functools.cache
 def imported_paths(path):
-    """Yield the files of the package that a module imports anywhere in its code."""
-    package = path.rpartition("/")[0].replace("/", ".")
+    """Return the files of the package that a module imports anywhere in its code."""
+    package, paths = path.rpartition("/")[0].replace("/", "."), set()
     for node in ast.walk(ast.parse(SOURCES[path])):
         if isinstance(node, ast.ImportFrom):
             origin = importlib.util.resolve_name("." * node.level + (node.module or ""), package).replace(".", "/")
             candidates = [f"{origin}.py", f"{origin}/__init__.py", *(f"{origin}/{name.name}.py" for name in node.names)]
-            yield from SOURCES.keys() & candidates
+            paths |= SOURCES.keys() & candidates
+    return paths
 
 
 @pytest.mark.parametrize(

@@ -463,10 +463,10 @@ def test_every_plan_matches_its_published_schema(look, whole):
     gone(lost)
     lost.node(WORKER)["machine"] = "sparc64"
     for plan in (look.plan(), look.plan(measured={WORKER: [3.0]}), lost.plan()):
-        jsonschema.validate(json.loads(json.dumps(plan, allow_nan=False)), schema)
+        jsonschema.Draft202012Validator(schema).validate(json.loads(json.dumps(plan, allow_nan=False)))
         for broken in ({**plan, "schema": 1}, {**plan, "more": 1}, {**plan, "waves": [{}]}):
             with pytest.raises(jsonschema.ValidationError):
-                jsonschema.validate(broken, schema)
+                jsonschema.Draft202012Validator(schema).validate(broken)
 
 
 # --- the page ---

@@ -41,15 +41,15 @@ MAKES = {
 
 @pytest.mark.parametrize("make", MAKES.values(), ids=MAKES)
 def test_every_report_matches_its_published_schema(make):
-    jsonschema.Draft202012Validator.check_schema(SCHEMA)
     muted = _report.with_history(
         make(), cases.diagnosed(), [{"code": "CLOCK_SKEW", "until": "2027-01-01", "reason": "x"}]
     )
     for report in (make(), muted):
-        jsonschema.validate(json.loads(json.dumps(report, allow_nan=False)), SCHEMA)
+        jsonschema.Draft202012Validator(SCHEMA).validate(json.loads(json.dumps(report, allow_nan=False)))
 
 
-def test_the_schema_rejects_invalid_reports():
+def test_the_schema_is_valid_and_rejects_invalid_reports():
+    jsonschema.Draft202012Validator.check_schema(SCHEMA)
     for broken in (
         {"schema": 1},
         {**cases.healthy(), "more": 1},
@@ -57,7 +57,7 @@ def test_the_schema_rejects_invalid_reports():
         {**cases.healthy(), "history": {"runs": []}},
     ):
         with pytest.raises(jsonschema.ValidationError):
-            jsonschema.validate(broken, SCHEMA)
+            jsonschema.Draft202012Validator(SCHEMA).validate(broken)
 
 
 def test_a_report_has_the_state_before_and_after_and_the_failure_tolerance():
@@ -80,7 +80,7 @@ def test_a_run_whose_evaluation_failed_has_a_report():
     failed = _run_plan.failed_run_plan(cases.names(5), cases.names(5), observed)
     arguments = {name: failed[name] for name in ("cluster", "plan")}
     report = _report.build(failed["before"], None, {}, cases.RUN, ["the hosts file is gone"], **arguments)
-    jsonschema.validate(report, SCHEMA)
+    jsonschema.Draft202012Validator(SCHEMA).validate(report)
     assert not report["reached"] and "the hosts file is gone" in "".join(_screen.report_lines(report))
     assert "the hosts file is gone" in _page.as_html(report) and "the hosts file is gone" in _page.as_markdown(report)
 

@@ -40,7 +40,11 @@ def codes_of_blocks(made):
     return [code for code in codes if code in CATALOGUE]
 
 
-@given(st.sets(st.from_regex(r"(gpu-|cpu)(0?[0-9]{1,2})?", fullmatch=True), min_size=1, max_size=12))
+@given(
+    st.sets(
+        st.from_regex(r"(gpu-|cpu)(0?[0-9]{1,2})?", fullmatch=True, alphabet="cgpu-0123456789"), min_size=1, max_size=12
+    )
+)
 def test_compact_names_expand_to_all_names(names):
     expanded = subprocess.check_output(
         ["bash", "-c", f"echo {_text.compact_names(names).replace(', ', ' ')}"], text=True
