@@ -143,7 +143,8 @@ def _is_repetition(step: NextStep, report: Report) -> bool:
         or run.get("training_changes")
         or report["after"]["connected"] > report["before"]["connected"]
     )
-    has_continued = "waited" in run and report["changes"]
+    # A training may end its iteration just after the run has asked it to stop.
+    has_continued = ("waited" in run or ("subject" in run and not run.get("failed"))) and report["changes"]
     has_undone = _request.of(run).rolls_back and report["changes"] and not report["stopped"]
     if step.waits or run["check_mode"] or has_progressed or has_continued or has_undone:
         return False

@@ -14,6 +14,7 @@ MAX_RUN_SECONDS = 3 * trainings.TRIAL_SECONDS
 OF_CLUSTERS = re.compile(r"\b(quorum|voters?|leader|seeds?|token|tailscale)\b|\bDOWN\b", re.IGNORECASE)
 _RETIRE = re.compile(r"ansible-playbook \S+ -e p2p_gone=([\w,-]+)")
 _TO_DESTROY = ("You can give the machine up", "Make sure that it is destroyed")
+_OF_ADDRESS = re.compile("port|address")
 _TO_MOVE = re.compile(r"name (that|another|another machine) as `node`")
 
 
@@ -66,7 +67,12 @@ class Obedient:
         if command.startswith("ssh-keygen"):
             life.rentals[subject].has_new_host_key = False
             return self.play("stabilize")
-        if subject in life.rentals and life.rentals[subject].exists and "port" in why and self._has_old_port(subject):
+        if (
+            subject in life.rentals
+            and life.rentals[subject].exists
+            and _OF_ADDRESS.search(why)
+            and self._has_old_port(subject)
+        ):
             life.copy_port(subject)
             return self.play("stabilize")
         if _TO_MOVE.search(why) and not self._named_machine_exists():
@@ -74,6 +80,9 @@ class Obedient:
             return self.type(command) if "p2p_gone" in command else self.play("stabilize")
         if subject in life.rentals and not life.rentals[subject].exists and (retire := _RETIRE.search(why)):
             return self.type(retire[0])
+        if subject in life.rentals and not life.rentals[subject].exists and "`status: offline`" in why:
+            life.describe(subject, "status: offline")
+            return self.play("stabilize")
         if "is not pushed" in run.text:
             life.unpushed.clear()
         if "has ended its iteration" in why:

@@ -8,7 +8,6 @@ Without a cluster, the machines are empty, and the hosts file has only the keys 
 
 import contextlib
 import dataclasses
-import json
 import os
 import re
 import shlex
@@ -143,7 +142,7 @@ class Life(Scene):
     def listed(self):
         """Return the machines that runs contact."""
         hosts = self.hosts()
-        return [name for name in hosts if name in self.rentals and hosts[name].get("status") != "terminated"]
+        return [name for name in hosts if name in self.rentals and hosts[name].get("status") in (None, "ready")]
 
     def destroy(self, name):
         self.rentals[name].exists = False
@@ -250,7 +249,8 @@ class Life(Scene):
 
     def declared(self):
         path = self.cluster.folder / "group_vars/p2p.yml"
-        return json.loads(path.read_text()).get("p2p_trainings", {}) if path.exists() else {}
+        settings = yaml.safe_load(path.read_text()) if path.exists() else None
+        return (settings or {}).get("p2p_trainings", {})
 
 
 def causes(run):
@@ -294,7 +294,7 @@ def without_cluster(machines=3, has_gpus=True):
 @contextlib.contextmanager
 def in_cluster(workers=3):
     """Yield the life of an operator whose cluster is set up."""
-    with at_work(workers=workers) as operator, pytest.MonkeyPatch.context() as patch:
+    with at_work(workers=workers, mac_votes=True) as operator, pytest.MonkeyPatch.context() as patch:
         life = Life(operator, patch, has_cluster=True)
         Mac(operator.cluster)
         patch.setattr(controller, "NODES", life.members)

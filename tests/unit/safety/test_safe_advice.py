@@ -7,6 +7,7 @@ import os
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.plan.trainings import _obstacles
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.work import _training_stop
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
@@ -194,6 +195,18 @@ def test_a_run_with_an_unplaced_training_is_not_done(life):
 def test_a_run_that_cannot_see_the_training_is_not_done(trains):
     trains.is_key_locked = True
     assert trains.play().status != "done"
+
+
+def test_a_stop_that_takes_effect_during_its_run_names_the_run_that_finishes_it(either, monkeypatch):
+    def end_slowly(*arguments, usual=_training_stop.end):
+        has_ended = usual(*arguments)
+        either.iterate()
+        return has_ended
+
+    monkeypatch.setattr(_training_stop, "end", end_slowly)
+    either.settings(p2p_trainings={})
+    run = either.play(status="unfinished")
+    assert not either.running() and either.type(run.report["next"]["command"]).status == "done"
 
 
 def test_a_first_start_is_refused_if_its_iterations_do_not_fit(life):
