@@ -32,11 +32,17 @@ RARE_WORDS = set(
 )
 
 
+# The unions of all causes and codes have hundreds of members. Each entry keeps its union alive, and so its ID unique.
+_UNION_WORDS: dict[int, tuple[types.UnionType, set[str]]] = {}
+
+
 def vocabulary(kind: types.Type | None) -> set[str]:
     """Return the words that a value can be, or that a collection can contain. It is empty if any string is valid."""
     kind = types.get_proper_type(kind)
     if isinstance(kind, types.UnionType):
-        return {word for item in kind.items for word in vocabulary(item)}
+        if id(kind) not in _UNION_WORDS:
+            _UNION_WORDS[id(kind)] = kind, {word for item in kind.items for word in vocabulary(item)}
+        return _UNION_WORDS[id(kind)][1]
     if isinstance(kind, types.TypedDictType):
         return set(kind.items)
     if isinstance(kind, types.Instance) and kind.args:
@@ -113,7 +119,7 @@ def check_options(checker: t.Any) -> None:
     path = re.sub(r"module_utils/_observation/(?!bootstrap).*", "modules/node_info.py", path)
     module = pathlib.Path(path.replace("/action/", "/modules/"))
     found = re.search(r'^DOCUMENTATION = r?"""(.*?)"""', module.read_text(), re.M | re.S) if module.exists() else None
-    options = yaml.safe_load(found[1]).get("options", {}) if found else {}
+    options = yaml.load(found[1], yaml.CSafeLoader).get("options", {}) if found else {}
     for node in get_subexpressions(checker.tree) if options else ():
         pair = [] if isinstance(node, nodes.OpExpr) else operands(node)
         for value, other in zip(pair, reversed(pair)):
