@@ -70,8 +70,8 @@ def causes(run):
 
 
 @pytest.fixture
-def scene():
-    with at_work(workers=2) as operator:
+def scene(request):
+    with at_work(workers=getattr(request, "param", 1)) as operator:
         operator.type("ansible-playbook playbooks/setup.yml")
         yield Scene(operator, operator.workers[0])
 
@@ -290,6 +290,7 @@ def test_next_offers_a_schedule_while_a_loop_runs(scene, monkeypatch):
     assert "schedule.yml" not in str(scene.play("diagnose").report["next"])
 
 
+@pytest.mark.parametrize("scene", [2], indirect=True, ids=["two workers"])
 def test_a_slow_node_leaves_the_others_their_time(scene, monkeypatch):
     other, step = Scene(scene.operator, scene.operator.workers[1]), _model_transfer._step
     delays = [900]
