@@ -21,12 +21,16 @@ from ..._base._series import Manifest, Series
 from ..._facts import _loop_metrics
 from ..._facts._loop_metrics import Needs
 from . import _model_transfer
-from ._model_transfer import Machine
+from ._model_transfer import Machine, TransferFailed
 
 # Only the metrics are read into memory. This is enough for 10,000 iterations.
 MAX_METRICS_BYTES = 64 * 1024 * 1024
 _EARLIER_RECORDS = (layout.QUALITY_HISTORY, layout.METRICS + layout.PREFIX_SUFFIX)
 _NOTHING = Needs(0, "", "", None, {}, False)
+
+
+class _FileReplaced(TransferFailed):
+    """The loop has written a file while it was copied."""
 
 
 class LoopCopy:
@@ -45,6 +49,13 @@ class LoopCopy:
 
     def run(self) -> Series:
         """Return the series that has the copy. The caller holds the lock. Raises TransferFailed and OSError."""
+        try:
+            return self._copy()
+        except _FileReplaced:
+            # An iteration has just ended, so the files now stay as they are.
+            return self._copy()
+
+    def _copy(self) -> Series:
         work, metrics = self._work, self._metrics()
         series, needs, lacks = self._archive.series_for(metrics), _NOTHING, []
         if metrics is None:
@@ -94,7 +105,12 @@ class LoopCopy:
         return (source["sha256"], copy) if _series.is_whole(copy) else None
 
     def _download(self, path: str, source: Source) -> Path:
-        return _model_transfer.download(self._node, path, source, self._archive.incoming, self._link)
+        try:
+            return _model_transfer.download(self._node, path, source, self._archive.incoming, self._link)
+        except _model_transfer.StepRefused as error:
+            if _model_transfer.inspect(self._node, path) != source:
+                raise _FileReplaced(*error.args) from None
+            raise
 
     def _finishing_command(self, series: Series) -> list[str]:
         """Return the command line that has finished the last iteration. A declared training may already try another."""

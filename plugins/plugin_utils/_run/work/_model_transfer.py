@@ -30,6 +30,10 @@ class TransferFailed(Exception):
     """A model could not be copied. The argument says why."""
 
 
+class StepRefused(TransferFailed):
+    """A machine has responded with an error."""
+
+
 def node(call: ModuleCaller, deadline: float | None = None) -> Machine:
     """Return the machine on which a caller runs its modules. After `deadline`, it only cleans up."""
 
@@ -44,7 +48,8 @@ def node(call: ModuleCaller, deadline: float | None = None) -> Machine:
 def _step(machine: Machine, check_mode: bool = False, **arguments: object) -> t.Mapping[str, t.Any]:
     result = machine(arguments, check_mode)
     if result.get("failed") or result.get("unreachable"):
-        raise TransferFailed(_changes.failure_reason(t.cast(TaskResult, result)))
+        error = TransferFailed if result.get("unreachable") else StepRefused
+        raise error(_changes.failure_reason(t.cast(TaskResult, result)))
     return result
 
 

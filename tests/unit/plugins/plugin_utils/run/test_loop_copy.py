@@ -188,6 +188,20 @@ def test_a_damaged_copy_is_fetched_again(loop, pattern):
     assert loop.state()["is_saved"]
 
 
+@pytest.mark.parametrize("name", ["metrics.jsonl", "best.pth"])
+def test_an_iteration_that_ends_during_the_copy_is_saved(loop, monkeypatch, name):
+    def end_iteration_first(arguments, check_mode, usual=model_copy.run):
+        if arguments["step"] == "read" and arguments["path"].endswith(name) and len(loop.rows) == 3:
+            loop.finish("d")
+            os.utime(arguments["path"], (1, 1))
+        return usual(arguments, check_mode)
+
+    monkeypatch.setattr(model_copy, "run", end_iteration_first)
+    series = loop.save()
+    assert series.verified_set()["iteration"] == 4
+    assert set_of(series)["models/best.pth"] == "d"
+
+
 def test_a_partial_copy_continues(loop, monkeypatch):
     monkeypatch.setattr(model_copy, "PART_BYTES", 10000)
     loop.finish("n" * 30000)
