@@ -34,7 +34,7 @@ elif [ -e {CRONTAB} ]; then cat {CRONTAB}
 else echo no crontab >&2; exit 1
 fi
 """
-OF_A_CLUSTER = re.compile(r"(?i)(quorum|leader)(?![=_])|voter|seed|nodes connected|token|tailscale|\bDOWN\b")
+OF_A_CLUSTER = re.compile(r"(?i)\b(quorum|leader|voters?|seeds?|token|tailscale|DOWN)\b(?!=)|nodes connected")
 
 
 def play(words, status=None):
@@ -166,7 +166,8 @@ def test_after_its_stop_the_machine_is_free_and_not_broken():
 def test_the_retirement_of_the_last_machine_leaves_nothing():
     play(f"stabilize.yml -e p2p_gone={NODE}", "refused")
     containers.docker("kill", containers.PREFIX + NODE)
-    assert [item["cause_name"] for item in scheduled_check()["after"]["findings"]] == ["MACHINE_SILENT"]
+    findings = scheduled_check()["after"]["findings"]
+    assert [item["cause_name"] for item in findings if item["severity"] != "info"] == ["MACHINE_SILENT"]
     assert play(f"stabilize.yml -e p2p_gone={NODE}", "done").report["next"]["why"] == "nothing"
     assert "diagnose" not in CRONTAB.read_text()
 

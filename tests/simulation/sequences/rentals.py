@@ -119,7 +119,7 @@ class Life(Scene):
     # --- the hosts file and the provider ---
 
     def hosts(self):
-        return yaml.safe_load(self.cluster.hosts_file.read_text())["hosts"]
+        return yaml.load(self.cluster.hosts_file.read_text(), yaml.CSafeLoader)["hosts"]
 
     def write_hosts(self, text):
         self.cluster.hosts_file.write_text(text)
