@@ -17,7 +17,7 @@ from ansible_collections.ringrift.p2p.tests.simulation.sequences.rentals import 
 GIVE_UP = "give the machine up"
 
 
-@pytest.fixture(params=["trains", "life_in_cluster"])
+@pytest.fixture(params=["trains", pytest.param("life_in_cluster", marks=pytest.mark.slow)])
 def either(request):
     """A training with two saved iterations, without and with a cluster."""
     return request.getfixturevalue(request.param)
@@ -104,6 +104,7 @@ def test_a_machine_is_not_free_while_anything_may_need_it(trains, obstacle):
         assert GIVE_UP not in run.text + run.chat
 
 
+@pytest.mark.slow
 def test_a_node_with_an_orchestrator_is_not_to_be_given_up(life_in_cluster):
     text = " ".join(life_in_cluster.end())
     assert "has finished" in text and GIVE_UP not in text
@@ -160,6 +161,7 @@ def test_a_machine_is_not_retired_while_an_unfinished_entry_names_it(trains):
     assert "name that as `node`" in run.next and trains.hosts() == hosts
 
 
+@pytest.mark.slow
 def test_a_training_does_not_block_the_repair_of_a_cluster(life_in_cluster):
     life = life_in_cluster
     life.destroy(life.first)

@@ -201,7 +201,7 @@ def test_a_check_that_cannot_store_its_report_says_so_once_a_day_and_still_saves
 
 
 @pytest.mark.parametrize("network", ["~networks/first.pth", "a\0b.pth", 7])
-@pytest.mark.parametrize("name", ["lane", "other"])
+@pytest.mark.parametrize("name", ["lane", pytest.param("other", marks=pytest.mark.slow)])
 def test_an_invalid_entry_is_named_and_stops_no_saving(trains, name, network):
     trains.settings(p2p_trainings={"lane": trains.entry(), name: trains.entry(network=network)})
     trains.iterate()

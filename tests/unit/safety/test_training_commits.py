@@ -144,7 +144,7 @@ def stop_and_continue(life):
 
 
 @pytest.mark.parametrize("recover", [fail_three_times, restart_pod, move, replace_machine, stop_and_continue])
-@pytest.mark.parametrize("is_pushed", [True, False])
+@pytest.mark.parametrize("is_pushed", [True, pytest.param(False, marks=pytest.mark.slow)])
 def test_a_recovery_keeps_the_commit_that_has_worked(trains, recover, is_pushed):
     trains.commit(pushed=is_pushed)
     recover(trains)

@@ -103,6 +103,7 @@ def test_the_hosts_file_states_a_cluster(life, statement):
     assert has_cluster(life.play("diagnose"))
 
 
+@pytest.mark.slow
 def test_started_orchestrators_are_a_cluster_also_during_an_outage(life_in_cluster):
     life = life_in_cluster
     text = re.sub(r"(?m)^(preferred_leader|p2p_voters):.*\n(\s+- .*\n)*", "", life.cluster.hosts_file.read_text())
@@ -235,6 +236,7 @@ def test_a_hosts_file_without_members_is_a_problem_for_an_unfinished_training(tr
     assert trains.job()
 
 
+@pytest.mark.slow
 def test_a_hosts_file_without_members_is_refused_after_a_cluster(life_in_cluster):
     life_in_cluster.write_hosts("hosts: {}\n")
     run = life_in_cluster.play("diagnose")
