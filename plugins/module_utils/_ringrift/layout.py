@@ -85,6 +85,8 @@ TRIAL_OPTIONS = (
     "--selfplay-budget", "64", "--epochs", "1", "--eval-budget", "64", "--skip-quality-check", "--skip-probes",
 )  # fmt: skip
 GAMES_OPTION = "--games-per-iter"
+# The loop logs this twice if its export refuses the games, once with a capital letter.
+EXPORT_FAILED = "export failed"
 # The trainer refuses fewer positions. This array of an iteration's data has one row for each.
 MIN_POSITIONS, POSITIONS_ARRAY = 100, "features"
 # The loop saves the state of its evaluation after each game, and sends its heartbeat with this program.

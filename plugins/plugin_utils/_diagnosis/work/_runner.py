@@ -15,7 +15,6 @@ from ..._findings._catalogue import Cause
 from .._view import NodeView
 from . import _free_machines
 
-EXPORT_FAILED = "export failed"
 # The code is not at fault for these, so their advice is about the machine.
 _OF_MACHINE: dict[FailureKind, ObstacleName] = {
     "hang": "training_hung",
@@ -93,7 +92,7 @@ def _stopped(declared: DeclaredTraining) -> Problem:
 
 def export_hints(error: str, has_edited_loop: bool) -> list[Hint]:
     """Return what to add to the advice, if the loop's quoted log shows that its export has failed."""
-    if EXPORT_FAILED not in error.lower():
+    if layout.EXPORT_FAILED not in error.lower():
         return []
     return ["export_fails", "loop_is_edited"] if has_edited_loop else ["export_fails"]
 
