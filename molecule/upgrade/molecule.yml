@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The latest release repairs and protects a cluster, mostly under systemd. Today's code then restarts nothing, and can undo those runs.
-# The scenario `releases` does the same for all earlier releases.
+# Its training on a single machine, and its scheduled check, continue.
+# The scenario `releases` has the nodes of all earlier releases.
 provisioner:
   env:
     LAB_FIELD_VERSION: earlier
