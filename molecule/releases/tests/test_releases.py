@@ -133,11 +133,12 @@ def test_the_upgrade_keeps_all_trainings_and_the_watcher():
 
 def test_the_printed_step_succeeds(tmp_path, monkeypatch):
     monkeypatch.setenv("HOME", str(tmp_path))
-    printed = typed.run(f"ansible-playbook playbooks/diagnose.yml -l {','.join(UPGRADED)}").said
+    printed = typed.run("ansible-playbook playbooks/diagnose.yml").said
     (advice,) = re.findall(r"^next +STARTUP_OUTDATED .*", printed, re.MULTILINE)
-    commands = re.findall(r"`(.*?)`", advice)
-    assert len(commands) == 2
-    for command in commands:
+    fetch, restart = re.findall(r"`(.*?)`", advice)
+    restart, _option, limit = restart.partition(" -l ")
+    assert {*limit.split(",")} == {*OUTDATED}
+    for command in (fetch, f"{restart} -l {','.join(UPGRADED)}"):
         done = typed.run(command)
         print(command, done.said)
         assert done.status == 0
