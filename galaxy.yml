@@ -4,7 +4,7 @@
 ---
 namespace: ringrift
 name: p2p
-version: 5.0.0
+version: 6.0.0
 readme: README.md
 authors:
   - RingRift P2P contributors (@ringrift)

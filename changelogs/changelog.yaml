@@ -1293,3 +1293,108 @@ releases:
     - trainings.yml
     - voting-mac.yml
     release_date: '2027-01-10'
+  6.0.0:
+    changes:
+      breaking_changes:
+      - A first start is refused if its iterations won't fit on the disk, at 90 MB
+        each. Lower ``iterations`` to the number in the refusal, or rent a larger
+        disk. A training that has begun is not affected.
+      - A node that still runs the command which a release before 1.4.0 has written
+        in place of its own keeps running, and is skipped as ``STARTUP_OUTDATED``.
+        Restart it once with release 5.0.0. In a clone of the collection, run ``git
+        archive --prefix=p2p-5.0.0/ 84024903 | tar -x -C ~``. Then, in your usual
+        folder, run ``ansible-playbook ~/p2p-5.0.0/playbooks/restart.yml -l <node>``.
+        ``rollback`` and ``uninstall`` work without this step.
+      - A version that the runner has rejected is reported as ``TRAINING_LOOP.rejected``,
+        and a failed login beside a training as ``TRAINING_LOOP.unknown``. If you
+        have muted ``TRAINING_LOOP.differs`` or ``TRAINING_LOOP.lost`` for these,
+        change the mute.
+      - Empty machines are no cluster until the hosts file names a leader, voters
+        or a coordinator. They are ``unused`` instead of ``DOWN``. To build a cluster,
+        set ``preferred_leader`` and ``p2p_voters``.
+      - Without a cluster, ``p2p_gone`` is refused while an unfinished entry names
+        that machine. First name another machine as its ``node``, or remove the entry.
+      - Without a cluster, a move, a retry and a restarted pod keep the commit that
+        has finished an iteration, and no longer take that of your clone. To change
+        the commit, run ``update.yml``.
+      bugfixes:
+      - A Blackwell GPU with driver 570 or 575 is no longer refused. It gets PyTorch's
+        build for CUDA 12.9.
+      - A commit that is not pushed is refused in the preview too. If a trial fails
+        in the export, the advice links the two corrections to RingRift.
+      - A free machine that falls silent gives one message that is not red (``MACHINE_SILENT``).
+        Retiring the last machine removes the check that a run has scheduled, and
+        a hosts file without members is valid.
+      - A machine is only to be given up if no unfinished entry names it, nothing
+        computes there, and all its work is saved.
+      - A refused key, a changed host key and a controller without a network no longer
+        count as a lost training, and ``next`` has their remedy.
+      - A run with an unplaced training, with files that the loop has refused, or
+        with an update to a rejected commit is not done.
+      - A scheduled check reads the chat's address when it runs, and alerts if it
+        can't store its report.
+      - A scheduled check that can't run, as after a move of the folder, is reported
+        as ``SCHEDULE_BROKEN``. ``stabilize.yml`` and ``setup.yml`` renew it.
+      - A torn last row of the metrics, after a full disk or a power cut, no longer
+        ends a training. The runner moves it to ``metrics.jsonl.torn-<digest>``, and
+        repeats that iteration.
+      - A training with more ``iterations`` is no longer finished, and a move does
+        not wait for a machine that only waits for its GPU.
+      - A training's trial no longer fails because its games were short. It plays
+        four, and more while the trainer has too few positions.
+      - An invalid entry of ``p2p_trainings`` is reported by name, and stops the saving
+        of no training.
+      - In a container, a runner that was killed or has crashed starts again after
+        10 s, as under systemd. A loop that has survived it finishes its iteration
+        first. A training that already runs gets this, and the next fix, with its
+        next update, change or start.
+      - Only one trial runs on a machine. A move that is repeated after Ctrl-C ends
+        the earlier trial, and no longer rejects a good commit.
+      - The alert about a lost machine names its training, the saved iteration and
+        the move, also if it is the only machine.
+      - The check is scheduled before the training starts, so Ctrl-C leaves no training
+        that nothing saves.
+      - The leader can no longer start self-play on a GPU that a declared training
+        uses lightly. While it trains, the node's orchestrator has RingRift's role
+        ``trainer``, whatever ``config/node_roles.yaml`` or the hosts file say. If
+        a training already runs and the leader can send it self-play, the next ``stabilize.yml``
+        restarts that node's orchestrator once. The training continues meanwhile.
+      - The message about a training's end has the exact path of its network, also
+        with underscores.
+      - The plan for taking over a loop names the supplemental data that is left behind,
+        and that loop is no longer reported as stopped.
+      - The printed commands that inspect a disk or show the end of a log use Ansible's
+        module ``raw``, so they work on a full or read-only disk.
+      - The schedule is refused if macOS would hide the hosts file or a key from the
+        check.
+      - Without a cluster, ``update.yml`` and a first start obey a branch or a tag
+        in ``orchestrator_revision``, ``rollback.yml`` returns a training to its former
+        commit, and ``uninstall.yml`` removes the check once every training is stopped
+        and saved.
+      - Without a cluster, no run reports a lost quorum or waits for a leader. Each
+        playbook does its job, or names the command that does.
+      - '``restart.yml`` is refused if none of its machines has an orchestrator. It
+        used to be done.'
+      minor_changes:
+      - A check reads a node's startup files faster, because it only searches a script
+        for the update switch if that script updates the checkout.
+      - The chat gets one message when a training's new version has finished an iteration,
+        or was rejected.
+      - The manual says what to rent for a training, and shows the hosts file for
+        one machine.
+      - While a declared training is unfinished, a Mac on mains power does not sleep
+        by itself. Set ``p2p_mac_stays_awake`` to ``false`` to decline that.
+      - Without a cluster and a linked hosts file, a training gets the branch ``main``
+        of ``orchestrator_repository``.
+      - '``status.yml`` shows each training''s commit, and a training that is due
+        or lost. ``report.json`` has these records in ``after.trainings``.'
+      release_summary: A training's whole life works without a cluster, from the first
+        status to the retirement of the last machine. A training is only called lost,
+        free or done when it is, and the check that saves it keeps working. After
+        the upgrade, run ``stabilize.yml`` once.
+    fragments:
+    - outdated-startup.yml
+    - runner.yml
+    - test-speed.yml
+    - training-life.yml
+    release_date: '2027-01-10'
