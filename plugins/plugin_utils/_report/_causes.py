@@ -19,6 +19,7 @@ MAX_BLOCKS = 8
 MAX_EVIDENCE_LINES, MAX_EVIDENCE_CHARACTERS = 3, 600
 # The names of a block's nodes, and those of a minor finding, are only counted if they need more characters.
 MAX_NAMES, MAX_REPAIR_NAMES, MAX_MINOR_NAMES = 600, 80, 36
+OF_CONTROLLER = ("CONTROLLER_OFFLINE", "SCHEDULE_BROKEN", "TRAINING_LOOP.invalid")
 # A word with a digit, such as a count, an ID or a node's name, together with a unit that follows it.
 _FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
@@ -63,14 +64,14 @@ def _needs_block(group: FindingGroup, snapshot: ClusterSnapshot) -> bool:
 
 
 def _is_repaired(group: FindingGroup) -> bool:
-    # A voter list has no repair stage. It is written with the node's other files.
-    return bool(group["repair"]) or group["cause_name"] == "VOTERS_DIFFER.other_list"
+    # These have no repair stage. A run writes a voter list with the node's files, and a schedule with the trainings.
+    return bool(group["repair"]) or group["cause_name"] in ("VOTERS_DIFFER.other_list", "SCHEDULE_BROKEN")
 
 
 def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | None) -> list[str]:
     """Return a cause with its nodes and who fixes it. The operator only needs the evidence for their own tasks."""
     columns, code = _layout.columns(width), group["cause_name"]
-    names = _names(group, MAX_NAMES) or _report.CLUSTER
+    names = _subject(group, MAX_NAMES)
     first = names if width is None else _layout.wrap(names, columns - _layout.INDENT - len(code) - 2)[0]
     if width is not None and _layout.INDENT + len(first) + 2 + len(code) > columns:
         first = ""
@@ -105,7 +106,7 @@ def remaining_lines(
 
 
 def _sentence(label: str, group: FindingGroup, width: int | None) -> list[str]:
-    names = _names(group, MAX_REPAIR_NAMES) or _report.CLUSTER
+    names = _subject(group, MAX_REPAIR_NAMES)
     return _layout.labelled(label, [_text.one_line(f"{names}: {group['summary']}")], width)
 
 
@@ -141,6 +142,11 @@ def _names(group: FindingGroup, limit: int) -> str:
     nodes = [name for name in group["nodes"] if name != _report.CLUSTER]
     names = _text.compact_names(nodes)
     return names if len(names) <= limit else _text.pluralize(len(nodes), "node")
+
+
+def _subject(group: FindingGroup, limit: int) -> str:
+    """Return the nodes that have a cause, or else what it is about."""
+    return _names(group, limit) or ("the controller" if group["cause_name"] in OF_CONTROLLER else _report.CLUSTER)
 
 
 def _label(group: FindingGroup, snapshot: ClusterSnapshot) -> str:

@@ -59,6 +59,7 @@ def test_a_run_renews_the_check_after_the_folder_has_moved(trains, playbook):
     run = trains.play("diagnose")
     assert "SCHEDULE_BROKEN" in causes(run) and run.report["verdict"] != "healthy"
     assert "ringrift.p2p.stabilize" in run.next and "does not exist" in trains.play("status").text
+    assert "AT RISK the controller " in run.text and "stabilize fixes it." in run.text
 
     assert not causes(trains.play(playbook, "done"))
     assert "*/15 " in crontab(trains).read_text() and "p2p_notify=false" in trains.job()
