@@ -38,9 +38,12 @@ PAGES = [
 NAMES = ("A", "B", "C", "D", "E", "NODE", "vast-6", "lambda-7")
 LOOKING = ("diagnose", "plan", "bundle", "status")
 # What a message fills in where it is made, by what stands before it.
-FILLED_IN = {"p2p_run=": "0", "p2p_survivors=": "A,B", "p2p_gone=": "C,D,E"}
+FILLED_IN = {"p2p_run=": "0", "p2p_survivors=": "A,B", "p2p_gone=": "C,D,E", "-m ": "command"}
 COMMAND = r"ansible(?:-playbook)? "
-PLAYBOOK_FILE = re.compile(rf"\b({'|'.join(path.stem for path in (ROOT / 'playbooks').glob('*.yml'))})\.yml\b")
+# An upgrade step unpacks an earlier release here, so its files are at hand.
+UNPACKED = "~/p2p-5.0.0/"
+PLAYBOOKS = "|".join(path.stem for path in (ROOT / "playbooks").glob("*.yml"))
+PLAYBOOK_FILE = re.compile(rf"(?<!{UNPACKED}playbooks/)\b({PLAYBOOKS})\.yml\b")
 
 
 def commands(text: str) -> list[str]:
@@ -166,6 +169,8 @@ def given(tmp_path_factory):
             "ID": "latest",
             # The simulated nodes have their own inventory.
             "-i cluster.p2p.yml": "",
+            # The scenario `releases` runs this step with the earlier release itself.
+            f"{UNPACKED}playbooks": "playbooks",
             "playbooks": str(ROOT / "playbooks"),
             # The reader's own address.
             "p2p_notify=true": f"p2p_notify={server.address}",

@@ -74,7 +74,7 @@ def test_a_scheduled_check_saves_a_loop_without_more_tasks_on_other_nodes(tmp_pa
     done = nodes.run("playbook", "ringrift.p2p.diagnose", "-e", "p2p_fail_on=low", counting=True)
     assert done["status"] == 2, done["output"]
     assert (tmp_path / "networks/nebius-6/lane-1/continue/models/best.pth").read_text() == "trained"
-    tasks = collections.Counter(host for host, _how, _name in nodes.tasks())
+    tasks = collections.Counter(host for host, how, _name in nodes.tasks() if (host, how) != ("localhost", "skipped"))
     assert {host for host, count in tasks.items() if count > 1} == {"hetzner-0", "nebius-6"}
 
 

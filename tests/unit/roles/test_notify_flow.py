@@ -184,5 +184,5 @@ def test_the_alert_is_sent_although_the_report_cannot_be_written(tmp_path, serve
     options = ("-e", f"p2p_notify={server.address} p2p_reports_directory=/dev/null/reports")
     done = fake_nodes.Nodes(tmp_path, 5, dead=(4,)).run("playbook", "ringrift.p2p.diagnose", *options)
     assert "the report cannot be written" in done["output"]
-    (text,) = server.texts
-    assert "(UNREACHABLE." in text
+    alert, about_report = server.texts
+    assert "(UNREACHABLE." in alert and "can't store its report in /dev/null/reports" in about_report

@@ -103,6 +103,7 @@ def test_one_failed_attempt_does_not_change_the_plan(seed, size, pick):
     name, address = probes[pick % len(probes)]
     observations[name]["candidates"][address] = {
         "tcp": False,
+        "refused": False,
         "health": False,
         "node_id": None,
         "milliseconds": None,
