@@ -45,7 +45,7 @@
         - name: Skip nodes without work
           ansible.builtin.meta: end_host
           when: inventory_hostname not in __p2p_preparation.nodes | default({})
-        - name: Run the provider's role to write seeds, correct the GPU role and clear stale locks
+        - name: Run the provider's role to write seeds and relays, correct GPU roles and clear stale locks
           ansible.builtin.include_role: {name: ringrift.p2p.p2p, tasks_from: prepare}
 
 - name: Restart

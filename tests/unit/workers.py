@@ -69,6 +69,7 @@ def claimed_tests(batches, queue):
 def work(config, batches, queue, connection):
     """Run batches in a fork, until the queue has no index left."""
     plugins, folders = config.pluginmanager, config._tmp_path_factory
+    # Only the parent prints. The file stays open until the worker exits.
     plugins.get_plugin("terminalreporter")._tw._file = open(os.devnull, "w")  # noqa: SIM115
     # The files that capture the output would be shared with the other workers.
     capture = plugins.get_plugin("capturemanager")
