@@ -192,7 +192,7 @@ def test_a_last_copy_that_fails_alerts_instead_of_the_end(scene, monkeypatch):
 def test_a_lost_machine_leads_to_the_move(started):
     started.lose(started.first)
     runs = [started.cluster.sleep(1800) or started.check() for _check in range(2)]
-    assert "lane is lost, because its machine does not respond. Its series is saved up to iteration 2" in runs[-1].chat
+    assert "lane may be lost, because its machine does not respond. It is saved up to iteration 2" in runs[-1].chat
     started.declare(started.second)
     started.operator.type(runs[-1].report["next"]["command"])
     assert started.running() == [started.second]
