@@ -80,7 +80,7 @@ def sentence(report: Report) -> str:
 
 
 def _commits_of_trainings(report: Report) -> str:
-    """Return a text such as `lane gets 7eddfab after its current iteration`."""
+    """Return a text such as `lane tries 7eddfab after its current iteration`."""
     parts = []
     for record in report["after"]["trainings"]:
         if record["next_commit"]:
