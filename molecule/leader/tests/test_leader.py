@@ -177,7 +177,15 @@ def send_signal(name, signal):
     containers.execute(name, "kill", f"-{signal}", *pids([name])[name])
 
 
-def test_raft_is_found_in_every_installation_and_the_mac_is_not_blamed():
+@pytest.fixture
+def steady_second_leader():
+    """Keep Raft's leader visible. A check that falls into one of its gaps does not count the Mac as a member."""
+    containers.execute(RAFT_LEADER, "touch", "/run/fieldlike-steady-raft")
+    yield
+    containers.execute(RAFT_LEADER, "rm", "/run/fieldlike-steady-raft")
+
+
+def test_raft_is_found_in_every_installation_and_the_mac_is_not_blamed(steady_second_leader):
     wait_until(lambda: leaders() == {MAC, RAFT_LEADER})
     done = run(DIAGNOSE)
     blamed = {item["node"] for item in findings(done, "RAFT_ELECTS")}
@@ -209,7 +217,7 @@ def test_a_limit_does_not_change_the_view_of_the_voters():
     assert len(responding) >= 2, limited.said[-8000:]
 
 
-def test_one_run_leaves_the_mac_as_the_only_leader():
+def test_one_run_leaves_the_mac_as_the_only_leader(steady_second_leader):
     wait_until(lambda: all(health(name).get("active_peers") for name in VOTERS))
     # The Mac only counts as a member of Raft while Raft has a leader, and the frozen voters may have cost it that.
     wait_until(lambda: leaders() == {MAC, RAFT_LEADER})
