@@ -21,7 +21,12 @@ REACTION_SECONDS, INSTALLATION_SECONDS, GPU_DELAY_SECONDS = 4 * HOUR, 600, 1200
 # The least, the deciles and the most of the hours per iteration in RingRift's reference run for hex8.
 DECILES = (0.1, 0.1, 0.7, 1.2, 1.4, 3.8, 4.3, 7.4, 9.9, 14.7, 15.2)
 FAULTS = ("hang", "crash", "late GPU", "bad commit", "reboot", "lost machine")
-CAUSES = {"hang": "wrote nothing", "crash": "illegal memory", "bad commit": "illegal memory", "lost machine": "may be lost"}
+CAUSES = {
+    "hang": "wrote nothing",
+    "crash": "illegal memory",
+    "bad commit": "illegal memory",
+    "lost machine": "may be lost",
+}
 
 
 class Story:
