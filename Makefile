@@ -60,7 +60,7 @@ demo-down: setup ## remove the lab's nodes, networks and images
 
 lint: lint-python lint-ansible ## run all linters
 
-test: setup ## for every change: lint, the quick tests, and the repair of a small cluster (root, 10 minutes)
+test: setup ## for every change: lint, the quick tests, and the repair of a small cluster (root, 7 minutes)
 	$(LAB) host
 	$(BIN)/python tools/gate/run.py
 
