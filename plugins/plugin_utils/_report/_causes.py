@@ -7,7 +7,7 @@ import re
 import typing as t
 
 from .._base import _text
-from .._findings._catalogue import CATALOGUE, CAUSES, SEVERE, Trait
+from .._findings._catalogue import CATALOGUE, CAUSES, SEVERE, Cause, Trait
 from .._records._types import ClusterSnapshot, ReportedFinding
 from . import _headline, _layout, _node_table, _report, _snapshot, _symptoms
 from ._report import FindingGroup
@@ -19,7 +19,7 @@ MAX_BLOCKS = 8
 MAX_EVIDENCE_LINES, MAX_EVIDENCE_CHARACTERS = 3, 600
 # The names of a block's nodes, and those of a minor finding, are only counted if they need more characters.
 MAX_NAMES, MAX_REPAIR_NAMES, MAX_MINOR_NAMES = 600, 80, 36
-OF_CONTROLLER = ("CONTROLLER_OFFLINE", "SCHEDULE_BROKEN", "TRAINING_LOOP.invalid")
+OF_CONTROLLER: tuple[Cause, ...] = ("CONTROLLER_OFFLINE", "SCHEDULE_BROKEN", "TRAINING_LOOP.invalid")
 # A word with a digit, such as a count, an ID or a node's name, together with a unit that follows it.
 _FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
